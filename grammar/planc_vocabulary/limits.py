@@ -107,8 +107,12 @@ CASES = Limit("the number of tests of the scenario", 100_000,
 TESTS = Limit("the number of tests of the plan", 1_000_000, "all scenarios of a plan",
               "split the plan, or loop inside the scenarios")
 CONSTANT_SIZE = Limit("the size of the value", 2**24,
-                      "`let`: characters and items, with all names expanded",
+                      "`let`, `set`: characters and items, with all names expanded",
                       "build large data in Python, or use `values size`")
+VALUE_DEPTH = Limit("the depth of the value", 200, "`set`: lists and records inside each other",
+                    "to append to a list, write `set xs = xs + [x]`")
+DIGITS = Limit("the number of digits", 4_000, "`set`: a whole number",
+               "calculate with such numbers in Python")
 RUNS = Limit("the number of runs", 100_000, "`--repeat`, `repeat` in planc.yaml",
              "use fewer runs")
 CAP = Limit("the cap", 1_000_000_000, "`hunt --runs`, `mutate --most`, `gaps --most`",

@@ -38,7 +38,8 @@ _SHELL_WORD = re.compile(rf"[ \t;&|]*+(?!#)(?:{_SHELL_PART.pattern})+", re.S)
 _CONTROLS = dict(zip("abfnrtv", "\a\b\f\n\r\t\v", strict=True))
 _ESCAPED = ("nr", "nr$", "'", "\\'", "\\'\"abfnrtv", '\\"$abfnrtv')
 """What follows a backslash in Node, and in each kind of quotes of python-dotenv and Compose."""
-_BRACED = r"\$\{(?P<braced>\w++)(?::?[-=](?P<default>[^{}]*+))?\}"
+_ASSIGNING = re.compile(r"""\$\{(\w++):?=["']?([^{}]*?)["']?\}""")
+_BRACED = r"\$\{(?P<braced>\w++)(?::?[-=](?P<default>[^{}]*+)|:?\+(?P<instead>[^{}]*+))?\}"
 _REFERENCES = (
     re.compile(_BRACED),
     re.compile(rf"{_BRACED}|\\(?P<dollar>\$)|\$(?P<bare>[A-Za-z_]\w*)", re.ASCII),
@@ -60,6 +61,8 @@ def readings(data: bytes, inherited: Mapping[str, str]) -> set[Variable]:
         found.update(variables)
         for reference in _REFERENCES:
             found.update(_expanded(variables, reference, inherited))
+            # dotenv-expand also inserts a variable that the file defines further down.
+            found.update(_expanded(variables, reference, {**dict(variables), **inherited}))
     parts = ((name, part) for name, value in found for part in _UNPREDICTABLE.split(value))
     return found | {(name, part) for name, part in parts if len(part) >= _MIN_PART_LENGTH}
 
@@ -88,6 +91,8 @@ def _dialects(text: str) -> Iterator[Iterable[Variable]]:
         for escaped in _ESCAPED:
             yield [(name, _unescaped(value, escaped)) for name, value in variables]
     yield _shell_variables(text)
+    # A shell assigns in `: "${NAME:=value}"`.
+    yield _ASSIGNING.findall(text)
 
 
 def _line_value(comment: str, text: str, start: int) -> str:
@@ -148,7 +153,8 @@ def _expanded(
     def insertion(found: re.Match[str]) -> str:
         parts = found.groupdict("")
         value = visible.get(parts["braced"] or parts.get("bare", ""), "")
-        return parts.get("dollar") or value[:_MAX_INSERTED] or parts["default"]
+        # The service may have the variable of `${NAME:+text}`, even if planc does not.
+        return parts.get("dollar") or parts["instead"] or value[:_MAX_INSERTED] or parts["default"]
 
     for name, value in variables:
         visible[name] = reference.sub(insertion, value)

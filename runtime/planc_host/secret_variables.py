@@ -122,13 +122,21 @@ def session_token(value: object) -> str | None:
 
 def credentials_in(text: str) -> set[str]:
     """Return the secrets inside a longer text, such as a URL, a connection string or a command."""
-    found = set(_URL_CREDENTIAL.findall(text))
-    for name, value in CREDENTIAL_IN_TEXT.findall(text):
-        # `artisan jwt:secret` names a task, and `http://token:8080` a port.
-        if not (name.endswith(":") or _PATH.fullmatch(value) or _ORDINARY.fullmatch(value)):
-            found.add(value)
+    named = (each for each in CREDENTIAL_IN_TEXT.findall(text) if is_credential(*each))
+    return {*filter(_can_be_secret, _URL_CREDENTIAL.findall(text)), *(each for _, each in named)}
+
+
+def is_credential(name: str, value: str) -> bool:
+    """Return whether a match of `CREDENTIAL_IN_TEXT` is a secret wherever its value occurs."""
+    # `artisan jwt:secret` names a task, and `http://token:8080` a port.
+    is_other = name.endswith(":") and "//" not in name
+    is_ordinary = _PATH.fullmatch(value) or _ORDINARY.fullmatch(value)
+    return not (is_other or is_ordinary) and _can_be_secret(value)
+
+
+def _can_be_secret(value: str) -> bool:
     # `${DB_PASSWORD}` and `{node.name}` only refer to a value.
-    return {each for each in found if _is_distinctive(each) and not each.startswith(("$", "{"))}
+    return _is_distinctive(value) and not value.startswith(("$", "{"))
 
 
 def candidates_in_file(variables: Mapping[str, str]) -> Iterator[Candidate]:

@@ -2,13 +2,15 @@
 
 The runner holds the writing end of a pipe and passes the reading end to the session. If the runner
 receives SIGKILL, it cannot forward an interrupt, but its end of the pipe still closes. The watchdog
-then interrupts the session, and kills it if it does not exit in time.
+then interrupts the session, and kills it if it does not exit in time. On Linux, the kernel also
+ends a session that is too busy to run the watchdog's thread, as in a slow regular expression.
 """
 
 from __future__ import annotations
 
 import os
 import signal
+import sys
 import threading
 
 import pytest
@@ -43,8 +45,18 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     request = SessionRequest.from_options(config.option)
     LEDGER.attach(request.ledger)
+    if request.watchdog_fd is None:
+        return
     # A pytest-xdist worker inherits the options but not the descriptors. Its controller stops it.
-    if request.watchdog_fd is None or hasattr(config, "workerinput"):
+    is_worker = hasattr(config, "workerinput")
+    if sys.platform == "linux":
+        from planc_host.system_calls import parent_death
+
+        if is_worker:
+            parent_death.die_soon_after_parent()
+        else:
+            parent_death.die_soon_after_close(request.watchdog_fd)
+    if is_worker:
         return
     if request.lock_fd is not None:
         # The session keeps the lock if the runner dies, but nodes must not inherit it.

@@ -22,6 +22,12 @@ def test_waits():
     finally:
         open("tidied", "w").close()
 """
+BUSY = """
+import ctypes
+def test_is_busy():
+    # Like a long comparison, a call through PyDLL keeps the GIL.
+    ctypes.PyDLL(None).system(b"echo begun; while kill -0 $PPID; do sleep 0.2; done 2>/dev/null")
+"""
 DEAF = """
 import signal, sys
 from planc_runtime import parent_watchdog
@@ -65,3 +71,23 @@ def test_without_a_descriptor_nothing_happens(tmp_path: Path) -> None:
     (tmp_path / "test_fine.py").write_text("def test_fine(): pass\n")
     command = [sys.executable, "-m", "pytest", "-q", "-p", "planc_runtime.parent_watchdog"]
     assert subprocess.run(command, cwd=tmp_path, capture_output=True, check=False).returncode == 0
+
+
+@pytest.mark.only_on("Linux")
+def test_a_run_that_holds_the_gil_is_ended(tmp_path: Path, pipe: tuple[int, int]) -> None:
+    (tmp_path / "test_busy.py").write_text(BUSY)
+    command = [sys.executable, "-m", "pytest", "-q", "-p", "planc_runtime.parent_watchdog", "-s"]
+    reading, writing = pipe
+    run = subprocess.Popen(
+        [*command, f"--planc-lifeline={reading}"],
+        cwd=tmp_path,
+        pass_fds=[reading],
+        stdout=subprocess.PIPE,
+    )
+    try:
+        assert run.stdout is not None
+        assert run.stdout.readline() == b"begun\n"
+        os.close(writing)
+        assert run.wait(120) == -signal.SIGALRM
+    finally:
+        run.kill()

@@ -18,6 +18,7 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import SUCCEEDED, ReplyClass
 from planc_runtime.plan.scope import response_name
+from planc_runtime.plan.value_range_checks import check_growth
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.scenario_facts import VALUE_FIELD
 
@@ -214,7 +215,10 @@ class FlowRun:
         try:
             match step:
                 case LetStep():
-                    self.names[step.name] = step.value(self.names)
+                    value = step.value(self.names)
+                    if step.name in self.names:
+                        check_growth(value)
+                    self.names[step.name] = value
                     self.names.pop(response_name(step.name), None)
                     return following
                 case WhenStep():

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from planc_host.secret_variables import CREDENTIAL_IN_TEXT
+from planc_host.secret_variables import CREDENTIAL_IN_TEXT, is_credential
 from planc_runtime.interfaces.text_conversion import printable
 from planc_runtime.results.known_secrets import SECRETS
 
@@ -45,7 +45,11 @@ def _without_credentials(text: str, is_request: bool) -> str:
         name, value = match["name"], match["value"]
         is_count = value.isdecimal() and "token" in name.lower()
         is_prose = not is_request and "//" not in name and _PROSE_OR_NUMBER.fullmatch(value)
-        return match[0] if is_count or is_prose else f"{name}***"
+        if is_count or is_prose:
+            return match[0]
+        if value.strip("*") and is_credential(name, value):
+            SECRETS.add_quoted(value)
+        return f"{name}***"
 
     return CREDENTIAL_IN_TEXT.sub(masked, text)
 

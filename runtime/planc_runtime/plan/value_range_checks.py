@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TypeVar
+import math
+from typing import Any, TypeVar
 
 from planc_runtime.errors import CannotRun
-from planc_vocabulary.limits import Limit
+from planc_vocabulary.limits import CONSTANT_SIZE, DIGITS, VALUE_DEPTH, Limit
 
 Number = TypeVar("Number", int, float)
 
@@ -15,3 +16,40 @@ def check_limit(limit: Limit, value: Number) -> Number:
     if message := limit.violation(value):
         raise CannotRun(message, help=limit.fix)
     return value
+
+
+def check_growth(value: Any) -> None:
+    """Raise CannotRun if `set` has made a value too large, as a loop can in a few rounds."""
+    check_limit(CONSTANT_SIZE, _measure(value, {}, 0)[0])
+
+
+def _measure(value: Any, known: dict[int, tuple[int, int]], level: int) -> tuple[int, int]:
+    """Return the characters and items of a value, and its depth.
+
+    `[s, s]` takes little memory, but printing or comparing it visits `s` twice. A part therefore
+    counts each time that it occurs, and is measured only once.
+    """
+    if isinstance(value, str | bytes):
+        return max(1, len(value)), 0
+    if isinstance(value, int):
+        check_limit(DIGITS, math.ceil(value.bit_length() * math.log10(2)))
+    if not isinstance(value, list | tuple | dict):
+        return 1, 0
+    if id(value) not in known:
+        check_limit(VALUE_DEPTH, level + 1)
+        parts = [*value, *value.values()] if isinstance(value, dict) else value
+        known[id(value)] = _measure_parts(parts, known, level + 1)
+    check_limit(VALUE_DEPTH, level + known[id(value)][1])
+    return known[id(value)]
+
+
+def _measure_parts(parts: Any, known: dict[int, tuple[int, int]], level: int) -> tuple[int, int]:
+    # A loop that appends measures its list in each round, so the usual lists need a fast way.
+    types = set(map(type, parts))
+    if types == {str}:
+        return 1 + max(len(parts), sum(map(len, parts))), 1
+    if types and types <= {int, float}:
+        _measure(max(map(abs, parts)), known, level)
+        return 1 + len(parts), 1
+    measured = [_measure(each, known, level) for each in parts]
+    return 1 + sum(size for size, _ in measured), 1 + max((each for _, each in measured), default=0)

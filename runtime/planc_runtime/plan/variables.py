@@ -16,6 +16,7 @@ from planc_runtime.plan.expr import ErrorExpr, Expr, Field, NamedValue, describe
 from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.status_reads import parts_of
+from planc_runtime.plan.value_range_checks import check_growth
 
 CHOICES: ContextVar[dict[Expr, Any] | None] = ContextVar("planc_choices", default=None)
 """The value of each `Choice` in the running scenario. Earlier simulators keep none."""
@@ -36,6 +37,8 @@ class Variable(NamedValue):
     def store(self, result: Expr) -> None:
         # The result of a call stays whole, because it has fields beside its value.
         plain = result if type(result) is NamedValue else NamedValue(result)
+        if self.has_value:
+            check_growth(plain.known)
         for name in ("known", "location", "quotes"):
             object.__setattr__(self, name, getattr(plain, name))
 

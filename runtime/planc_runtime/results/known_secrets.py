@@ -17,6 +17,7 @@ class KnownSecrets:
     def __init__(self) -> None:
         self._public = ""
         self._of_scenario: set[str] = set()
+        self._quoted: list[str] = []
         self.logins: deque[str] = deque(maxlen=MAX_LOGINS)
         self.variables: set[str] = set()
         """The variables that the plans of this process read."""
@@ -24,6 +25,7 @@ class KnownSecrets:
     def begin_scenario(self, public: Iterable[str]) -> None:
         """Forget the files of the last scenario. A value in a `public` text is known anyway."""
         self._public, self._of_scenario = "\n".join(public), set()
+        self._quoted = []
         LEDGER.write(Entry.SECRET, self._of_environment())
 
     def add(self, values: Iterable[str]) -> None:
@@ -31,6 +33,16 @@ class KnownSecrets:
         new = {each for each in values if each not in self._public} - self._of_scenario
         self._of_scenario |= new
         LEDGER.write(Entry.SECRET, new)
+
+    def add_quoted(self, value: str) -> None:
+        """Add a credential that an excerpt has masked, so that no other line shows it."""
+        if value in self._quoted or value in self._public:
+            return
+        if len(self._quoted) == MAX_LOGINS:
+            # Each value costs a search. Results quote the first errors and the last step.
+            del self._quoted[MAX_LOGINS // 2]
+        self._quoted.append(value)
+        LEDGER.write(Entry.LOGIN, [value])
 
     def add_variable(self, name: str) -> None:
         """Add a variable that a plan reads. Its value may be set only later."""
@@ -49,7 +61,8 @@ class KnownSecrets:
 
     def redactor(self) -> Redactor:
         """Return a redactor for the secrets that are known by now. Do not add to it."""
-        return _redactor(frozenset((*self._of_scenario, *self.logins, *self._of_environment())))
+        of_requests = (*self.logins, *self._quoted)
+        return _redactor(frozenset((*self._of_scenario, *of_requests, *self._of_environment())))
 
     def _of_environment(self) -> set[str]:
         inherited = secret_variables.inherited_secrets(tuple(os.environ.items()))

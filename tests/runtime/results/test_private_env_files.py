@@ -32,6 +32,9 @@ READINGS = {
     'DB_PASS=$"q7Lw2x"': "q7Lw2x",
     'DB_PASS="q7L$unset"w2x': "q7Lw2x",
     "DB_PASS='q7L\\'w #2x' # comment": "q7L'w #2x",
+    "DB_PASS=${OF_THE_NODE:+q7Lw2x}": "q7Lw2x",
+    ': "${DB_PASS:=q7Lw2x}"': "q7Lw2x",
+    "DB_PASS=${B}w2x\nB=q7L": "q7Lw2x",
     "DB_PASS=q7Löw2x": "q7Löw2x",
 }
 
@@ -46,6 +49,12 @@ def test_each_reading_is_masked_in_each_encoding(tmp_path, line, value):
     for encoding in ENCODINGS:
         for text in (line, f"# Zugang für den Versand\r\n{line}\r\n"):
             assert set(redactor(tmp_path, text.encode(encoding)).data(value)) == {"*"}, encoding
+
+
+@pytest.mark.parametrize("name", [".dev.vars", ".dev.vars.staging"])
+def test_the_file_of_wrangler_is_read(tmp_path, name):
+    (tmp_path / name).write_text("DB_PASS=q7Lw2x")
+    assert "q7Lw2x" in private_values(tmp_path, tmp_path, searches_below=False)
 
 
 def test_what_python_dotenv_reads_from_random_lines_is_masked(tmp_path):

@@ -15,7 +15,7 @@ from planc_host.output_folders import is_cache_folder, is_report_directory, repo
 from planc_host.secret_variables import secrets_in_private_file
 from planc_runtime.errors import CannotRun
 
-_DOTENV = re.compile(r"\.env([._-].+|rc)?|.+\.env|\.flaskenv")
+_DOTENV = re.compile(r"\.env([._-].+|rc)?|.+\.env|\.flaskenv|\.dev\.vars(\..+)?")
 _EXAMPLE = re.compile(r"(?i)(?<![a-z])(example|sample|template|dist|defaults?)(?![a-z])")
 _MAX_FOLDERS = 500
 """The folders nearest to the root that are searched. Each scenario repeats the search."""
