@@ -29,6 +29,8 @@ PROVES_OPERATIONS = 11
 """The first version in which each operation of a load must have worked."""
 RECORDS_PROBES = 12
 """The first version whose history has the probes of a recovery, and the final reads of calls."""
+AWAITS_STARTS = 12
+"""The first version in which a line waits for a node that was started again."""
 CURRENT = 12
 VERSIONS = range(FIRST, CURRENT + 1)
 SEED_ADVICE = f"write `simulator {CURRENT}` below it, or `simulator {FIRST}` to keep a saved run"

@@ -11,7 +11,7 @@ from typing import Any, Literal
 
 from planc_runtime.interfaces.exchange import Quote
 from planc_runtime.plan.actions import Action, Step
-from planc_runtime.plan.expr import AsyncExpr, Expr, Var, describe, only_expressions
+from planc_runtime.plan.expr import AsyncExpr, Binary, Expr, Var, describe, only_expressions
 from planc_runtime.plan.scope import Missing, NotObserved, Scope
 from planc_runtime.plan.truth import is_true
 
@@ -62,6 +62,10 @@ class CallCondition(AsyncExpr):
         if outcome.unsent and (holds or self.wanted == "late") and not self._inspects_error():
             raise NotObserved(f"the call was never sent: {outcome.unsent}; {UNSENT_HELP}")
         return holds
+
+    @property
+    def expects_failure(self) -> bool:
+        return self.wanted in ("fails", "late") or _expects_error(self.has)
 
     def doubt(self, scope: Scope) -> str:
         """Return why a `fails` that holds cannot pass an expectation, or an empty string."""
@@ -118,6 +122,15 @@ def _uses(condition: Any, name: str) -> bool:
     if isinstance(condition, Var):
         return condition.name == name
     return isinstance(condition, Expr) and any(_uses(part, name) for part in condition.parts())
+
+
+def _expects_error(condition: Any) -> bool:
+    match condition:
+        case Binary(symbol="==", right=None):
+            return False
+        case Var():
+            return condition.name == "error"
+    return isinstance(condition, Expr) and any(map(_expects_error, condition.parts()))
 
 
 def succeeds(call: Action) -> Expr:

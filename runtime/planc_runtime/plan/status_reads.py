@@ -36,10 +36,10 @@ def status_reads(thing: Any, scope: Scope) -> Iterator[StatusRead]:
         case Fault() if _has(ChangedNodes, thing):
             return  # It waits for the poll that shows a change, which must not come before it.
         case InRole() | CountBy() | ChangedNodes() | Python():
-            yield from (StatusRead(node, False) for node in _nodes(thing, scope))
+            yield from (StatusRead(node, False) for node in named_nodes(thing, scope))
         case Field(key=str("status" | "role")) | Call(name="role"):
             is_required = not _has(InRole, thing)
-            yield from (StatusRead(node, is_required) for node in _nodes(thing, scope))
+            yield from (StatusRead(node, is_required) for node in named_nodes(thing, scope))
         case NamedValue():
             # Its data may be large, and holds no expressions.
             yield from status_reads(tuple(thing.parts()), scope)
@@ -52,19 +52,19 @@ def _has(kind: type[Expr], thing: Any) -> bool:
     return isinstance(thing, kind) or any(_has(kind, part) for part in parts_of(thing))
 
 
-def _nodes(thing: Any, scope: Scope) -> Iterator[NodeView]:
+def named_nodes(thing: Any, scope: Scope) -> Iterator[NodeView]:
     """Yield the nodes that an expression names, individually or as a cluster."""
     match thing:
         case NodeSet():
             yield from thing
         case OneNode() | Cluster() | Var():
             with contextlib.suppress(Missing):
-                yield from _nodes(thing.value(scope), scope)
+                yield from named_nodes(thing.value(scope), scope)
         case NamedValue():
-            yield from _nodes(thing.known, scope)
+            yield from named_nodes(thing.known, scope)
         case _:
             for part in parts_of(thing):
-                yield from _nodes(part, scope)
+                yield from named_nodes(part, scope)
 
 
 def parts_of(thing: Any) -> Iterable[Any]:

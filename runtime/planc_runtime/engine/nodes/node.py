@@ -149,6 +149,8 @@ class ClusterNode:
         """Set when it has been started for the first time."""
         self.usable = asyncio.Event()
         """Set when it is ready for the first time. A job is ready when it has completed."""
+        self.ready_start = 0
+        """The number of the latest start that planc has seen ready."""
         self.unready_start = 0
         """The number of the start that has missed its deadline, until a probe passes."""
         self.failed_probe = ""
@@ -366,6 +368,12 @@ class ClusterNode:
             if name not in self._reported or self._reported[name] != value:
                 self.changes[name] = now if self._reported else -math.inf
         self._reported |= shown
+
+    @property
+    def is_starting(self) -> bool:
+        """True if it is on its way up, and no probe has shown it to be ready."""
+        is_unproven = self.running and self.ready_start != self.starts
+        return self.service.job is None and (is_unproven or self.restarting)
 
     @property
     def is_stuck_in_restart(self) -> bool:

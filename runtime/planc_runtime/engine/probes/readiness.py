@@ -111,6 +111,11 @@ class Readiness:
         Raises CannotRun, with the last response and the end of the log, if the node exits or times
         out.
         """
+        start = node.starts
+        await self._wait_for_probe(node)
+        node.ready_start = start
+
+    async def _wait_for_probe(self, node: ClusterNode) -> None:
         ready = self._probe_of(node)
         if ready is None:
             if isinstance(node.node, HasImageReadiness) and node.machine not in self._not_listening:
@@ -232,12 +237,13 @@ class Readiness:
         if (ready := self._probe_of(node)) is None:
             is_closed = _has_stopped_listening(node)
             return "it has no open port, although it had one before" if is_closed else ""
+        start = node.starts
         try:
             async with asyncio.timeout(number(ready.within, self.context.scope())):
                 await self.probe(node, ready)
         except (NotReady, TimeoutError) as error:
             return str(error) or "its probe did not complete"
-        node.unready_start = 0
+        node.ready_start, node.unready_start = start, 0
         return ""
 
     def _line(self, node: ClusterNode) -> str:

@@ -67,7 +67,7 @@ class Recorder:
         """True in a trial of `find largest`, which expects some of its checks to fail."""
         self.part: PartSummary | None = None
         """The titled part to which a result belongs that is recorded now."""
-        self._is_recording = True
+        self.is_recording = True
         self._announced: set[tuple[str, str]] = set()
 
     @contextmanager
@@ -76,12 +76,12 @@ class Recorder:
         kept = self.summary, self.notes
         self.summary = self.summary.model_copy(deep=True)
         self.notes = RunNotes(ending=self.notes.ending)
-        self._is_recording = False
+        self.is_recording = False
         try:
             yield
         finally:
             self.summary, self.notes = kept
-            self._is_recording = True
+            self.is_recording = True
 
     @contextmanager
     def in_part(self, part: PartSummary | None) -> Iterator[None]:
@@ -100,7 +100,7 @@ class Recorder:
     def emit(self, kind: str, **fields: Any) -> None:
         if self.quiet and kind in ("step", "expectation"):
             return
-        if self._is_recording:
+        if self.is_recording:
             self._events.add(kind, **fields)
         self.has_failed_since_fault &= kind != "fault"
         if kind in ("fault", "mark"):
@@ -122,7 +122,7 @@ class Recorder:
     def _is_failure_unexpected(self) -> bool:
         options = self._config.options
         is_marked = self.is_scenario_marked or (options.has_xfail_mark and not options.ignore_xfail)
-        return self._is_recording and not (is_marked or self.is_searching)
+        return self.is_recording and not (is_marked or self.is_searching)
 
     def announce(self, location: SourceLocation | None, text: str, measured: str) -> None:
         """Show the user a violation whose result is recorded only later."""
@@ -286,7 +286,7 @@ class Recorder:
         if isinstance(location, MarkedLocation):
             line = replace(line, text=_MARK.sub("", line.text))
         result = Result.XFAILED if known_bug and verdict.result is Result.FAILED else verdict.result
-        self.has_failed_since_fault |= verdict.result is Result.FAILED and self._is_recording
+        self.has_failed_since_fault |= verdict.result is Result.FAILED and self.is_recording
         self.summary.expectations.append(
             ExpectationSummary(
                 line=str(line),

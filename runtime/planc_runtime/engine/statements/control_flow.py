@@ -107,6 +107,7 @@ class ControlFlow:
 
     async def when(self, condition: Any) -> bool:
         """Decide a branch, and wait briefly for the nodes that do not respond."""
+        await self.steps.starting.wait_for(condition)
         found = await self.conditions.sample_now(condition)
         if found.holds is None:
             seen = "; ".join(evidence(found))
@@ -123,6 +124,7 @@ class ControlFlow:
             and any(status_reads(condition, self.context.scope()))
         ):
             return await self.when(condition)
+        await self.steps.starting.wait_for(condition)
         await self.context.refresh(condition)
         scope = self.values.scope()
         if isinstance(condition, Expr):

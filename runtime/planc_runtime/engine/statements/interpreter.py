@@ -247,6 +247,7 @@ class Interpreter:
         return self._defined(await self._flow.values.fetch(name, value), value)
 
     async def refresh(self, value: Any) -> None:
+        await self._steps.starting.wait_for(value)
         await self._context.refresh(value)
 
     async def steps(self, body: Callable[..., Awaitable[None]], *arguments: Any) -> None:
@@ -321,6 +322,7 @@ class Interpreter:
         location = marked(caller_location(), xfail)
         count = int(check_limit(limits.REPEATS, number(steps, self._context.scope())))
         self._steps.properties.close()
+        await self._steps.starting.wait_for_all()
         with self._controls.exploration(location):
             found = await self._explorer.explore(machine, count)
         self._recorder.record_expectation(
@@ -331,6 +333,7 @@ class Interpreter:
         block = ExploreTogether.of(entries, seconds, caller_location())
         self._recorder.show_phase(Phase.CHECK, block.location)
         self._steps.properties.close()
+        await self._steps.starting.wait_for_all()
         await self._overlaps(block, self._definitions)
 
     async def play(
@@ -346,5 +349,6 @@ class Interpreter:
         text = f"play {schedule.name} over {client.name}"
         self._recorder.emit_step(location, text)
         self._steps.properties.close()
+        await self._steps.starting.wait_for_all()
         verdict = await self._executor.play(schedule, client, at, showing)
         self._recorder.record_expectation(location, text, verdict)

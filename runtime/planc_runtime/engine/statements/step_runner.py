@@ -28,6 +28,7 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.late_effects import LateEffects
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.statements.open_properties import OpenProperties
+from planc_runtime.engine.statements.starting_nodes import StartingNodes
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator, needs_checker
 from planc_runtime.engine.verdicts.expectation_kinds import (
@@ -86,8 +87,10 @@ class StepRunner:
         proof: OperationProof,
         diagnosis: Callable[[], SetUpDiagnosis],
         properties: OpenProperties,
+        starting: StartingNodes,
     ) -> None:
         self.properties = properties
+        self.starting = starting
         self._diagnosis = diagnosis
         self._proof = proof
         self.late_effects = late_effects
@@ -185,7 +188,9 @@ class StepRunner:
     async def python(self, reference: str, args: Sequence[Any]) -> Any:
         self.properties.close()
         self.late_effects.note_step(None)
-        await self._context.refresh(Step("python", (reference, *args)))
+        step = Step("python", (reference, *args))
+        await self.starting.wait_for(step)
+        await self._context.refresh(step)
         result = await self._executor.python(reference, args)
         await self._show_invariants()
         return result
@@ -198,6 +203,7 @@ class StepRunner:
         """Execute a `call`, `http` or `exec` step on every node that it names."""
         self.properties.close()
         self.late_effects.note_step(step)
+        await self.starting.wait_for(step)
         await self._context.refresh(step)
         with (
             self._context.executing(step.location),
@@ -302,6 +308,7 @@ class StepRunner:
             self._missed_deadlines.add(self._recorder.summary.expectations[-1], condition, seconds)
 
     async def stays(self, location: SourceLocation | None, condition: Any, seconds: Any) -> None:
+        await self.starting.wait_for(condition)
         await self._context.refresh(seconds)
         length = check_limit(limits.DURATION, number(seconds, self._context.scope()))
         self.properties.close_for(condition)
@@ -355,6 +362,8 @@ class StepRunner:
             self._proof.require()
         if needs_checker(expectation):  # A plain condition polls by itself.
             await self._context.refresh(expectation)
+        else:
+            await self.starting.wait_for(expectation)
         await self._evaluator.log_checks.wait_for_output(expectation)
         statement_text = f"expect {describe(expectation)}"
         statement_text = statement_text if window is None else f"{statement_text} {window}"

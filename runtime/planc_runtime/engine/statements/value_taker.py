@@ -9,6 +9,7 @@ from random import Random
 from typing import Any
 
 from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.statements.starting_nodes import StartingNodes
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, check_counts
 from planc_runtime.interfaces.exchange import RequestFailed
@@ -35,6 +36,7 @@ from planc_runtime.plan.variables import Argument, Variable, as_written
 class ValueTaker:
     context: EvalContext
     pending: PendingStatements
+    starting: StartingNodes
     is_current: bool
     """False under earlier simulators, whose pinned seeds need the earlier evaluations."""
     _draws: Counter[str] = field(default_factory=Counter)
@@ -45,6 +47,7 @@ class ValueTaker:
 
     async def fetch(self, name: str, value: Any) -> NamedValue:
         """Take a value. No other task runs between its evaluation and the return."""
+        await self.starting.wait_for(value)
         await self.context.refresh(value)
         scope = self.scope(self._stream(name))
         if isinstance(value, Expr):
@@ -53,6 +56,7 @@ class ValueTaker:
 
     async def items(self, values: Any) -> Sequence[Any]:
         """Return the values of a `for`."""
+        await self.starting.wait_for(values)
         await self.context.refresh(values)
         with self.context.executing(describe(values)):
             return loop_items(await evaluate(values, self.scope()))
@@ -82,6 +86,7 @@ class ValueTaker:
             case Expr() if any(isinstance(each, MultiNodeResult) for each in subexpressions(value)):
                 # It has no single value, because an `expect` applies to the result of each node.
                 return value
+        await self.starting.wait_for(value)
         await self.context.refresh(value)
         # As for the target of a fault, an election may have to end first.
         awaits_role = any(isinstance(each, InRole) for each in subexpressions(value))

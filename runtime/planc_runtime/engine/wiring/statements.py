@@ -28,6 +28,7 @@ from planc_runtime.engine.statements.open_properties import OpenProperties
 from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.engine.statements.running_system_guard import RunningSystemGuard
 from planc_runtime.engine.statements.search_loop_factory import Searches
+from planc_runtime.engine.statements.starting_nodes import StartingNodes
 from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.engine.statements.value_taker import ValueTaker
 from planc_runtime.engine.upgrades.upgrader import Upgrader
@@ -41,7 +42,7 @@ from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.faults.injector import FaultInjector
 from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.variables import CHOICES
-from planc_vocabulary.simulator_versions import CONFIRMS, READS_AFRESH
+from planc_vocabulary.simulator_versions import AWAITS_STARTS, CONFIRMS, READS_AFRESH
 
 if TYPE_CHECKING:
     from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
@@ -74,6 +75,15 @@ def build_statements(
     late_effects = LateEffects(conditions, faults, phases, run.time_limit)
     if is_at_least(CONFIRMS, config):
         faults.before_disturbance = late_effects.note_fault
+    startup = build_startup(run, monitoring, requests)
+    starting = StartingNodes(
+        startup.waiter,
+        requests.executor.default_cluster,
+        faults,
+        phases,
+        recorder,
+        is_at_least(AWAITS_STARTS, config),
+    )
     steps = StepRunner(
         context,
         recorder,
@@ -91,11 +101,11 @@ def build_statements(
         evidence.proof,
         partial(_set_up_diagnosis, run),
         OpenProperties(recorder, oplog, phases, faults, checks.evaluator.judge_again),
+        starting,
     )
-    startup = build_startup(run, monitoring, requests)
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, checks.measures)
     guard = _guard(run, checks, aborts) if recorder.notes.is_running_system else None
-    taker = ValueTaker(context, recorder.pending, is_at_least(READS_AFRESH, config))
+    taker = ValueTaker(context, recorder.pending, starting, is_at_least(READS_AFRESH, config))
     CHOICES.set({} if taker.is_current else None)
     flow = ControlFlow(config, context, recorder, conditions, steps, aborts, taker)
     injectors = _injectors(run, requests, evidence, guard, flow, startup.upgrader)
