@@ -98,8 +98,9 @@ lint: $(VENV)/.for-test
 # Regenerates every generated file, after a change to a plan, the grammar, a table or the emitter.
 renew: $(VENV)/.for-test
 	$(BIN)/python -m planc_grammar.build
-	$(BIN)/python -m planc_grammar.editors
-	for source in planc_grammar planc.lint planc.vocabulary planc.vocabulary.backends planc.diagnostics.codes; do \
+	$(EDITOR_FILES) || { $(MAKE) $(BIN)/tree-sitter && $(EDITOR_FILES); }
+	for source in planc_grammar planc.lint planc.vocabulary planc.vocabulary.backends \
+	    planc.vocabulary.functions planc.diagnostics.codes; do \
 	    $(BIN)/python -m $$source.reference docs/reference || exit 1; done
 	$(BIN)/python -m planc.vocabulary.incident_library runtime/planc_libraries
 	$(BIN)/python -m planc.pipeline.bundled_modules
@@ -107,6 +108,16 @@ renew: $(VENV)/.for-test
 	sed -i '/^| row/,$$d' plans/catalogue.md
 	$(BIN)/planc list --rows --format markdown >>plans/catalogue.md
 	PLANC_UPDATE_GOLDEN=1 $(BIN)/python -m pytest -q tests/compiler/golden
+
+# Only a change of the syntax needs tree-sitter's generator. conda-forge has it prebuilt, and cargo takes minutes.
+EDITOR_FILES = PATH="$(abspath $(BIN)):$$PATH" $(BIN)/python -m planc_grammar.editors
+TREE_SITTER := 0.26.7
+$(BIN)/tree-sitter:
+	@echo 'Installing tree-sitter into $(VENV)'
+	if command -v micromamba >/dev/null; then \
+	    micromamba create -q -y -p $(abspath $(VENV))/tree-sitter -c conda-forge tree-sitter-cli=$(TREE_SITTER) \
+	    && ln -s ../tree-sitter/bin/tree-sitter $@; \
+	else cargo install --root $(VENV) tree-sitter-cli --version $(TREE_SITTER) --no-default-features; fi
 
 # Replaces the stale screenshots of the manual, which needs Chromium.
 pictures: $(VENV)/.for-test

@@ -19,6 +19,7 @@ from planc.vocabulary import (
 from planc_grammar.reference import Entry, read_pages
 
 _LEADING_KEYWORD = re.compile(r'(?:^|\||:)\s*"(\w+)"')
+_LINK = re.compile(r"\[([^\]]+)\]\([^)]*\)")
 _ANY_KEYWORD = re.compile(r'"([a-z]\w*)"')
 
 
@@ -82,15 +83,8 @@ def describe_function(name: str) -> str:
     function = FUNCTIONS.get(name)
     if function is None:
         return ""
-    more = " ..." if function.variadic else ""
-    by = " [by FIELD]" if function.by else ""
-    listed = ", ".join(function.parameters)
-    note = (
-        "\n\nThis function reads the state of the running nodes."
-        if function.needs == "world"
-        else ""
-    )
-    return fenced(f"{name}({listed}{more}{by}) -> {function.returns}") + note
+    meaning = _LINK.sub(r"\1", function.meaning)
+    return f"`{function.usage}`: {meaning}\n\n{fenced(function.example)}"
 
 
 def describe_property(name: str) -> str:

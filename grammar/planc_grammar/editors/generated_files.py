@@ -21,7 +21,6 @@ TEXTMATE = FOLDER.parent / "textmate"
 WORDS = FOLDER / "keywords.json"
 STAMP = TREE_SITTER / "src" / "grammar.sha256"
 """The hash of the grammar.js from which the committed parser was generated."""
-INSTALL = "cargo install tree-sitter-cli --version 0.26.7 --no-default-features"
 
 
 def files() -> dict[Path, str]:
@@ -57,7 +56,7 @@ def make_parser() -> str:
     if STAMP.exists() and STAMP.read_text("utf-8").strip() == digest():
         return ""
     if shutil.which("tree-sitter") is None:
-        return f"tree-sitter/src/parser.c is out of date; install its generator: {INSTALL}"
+        return "tree-sitter/src/parser.c is out of date, and `make renew` installs its generator"
     # ABI version 14 also works in editors that are several years old.
     subprocess.run(["tree-sitter", "generate", "--abi", "14"], cwd=TREE_SITTER, check=True)
     STAMP.write_text(digest() + "\n", "utf-8")

@@ -10,7 +10,7 @@ from planc.cli.main import VERBS
 from planc.cli.output.word_help import explain_word
 from planc.cli.run_options import run_parser
 from planc.config.schema import File, Gates, Lint, Profile
-from planc.vocabulary import FUNCTIONS, HISTORY_PROPERTIES, MEASURES
+from planc.vocabulary import HISTORY_PROPERTIES, MEASURES
 from planc.vocabulary.expectations import MODELS, WINDOWS
 from planc_runtime.checkers import HISTORY_CHECKS
 from planc_vocabulary.verdict_tags import VERDICT_TAGS
@@ -47,12 +47,6 @@ def test_every_window_is_documented() -> None:
     documented = [cell.partition(' "')[0] for cell in first_cells("expectations.md", "Windows")]
 
     assert sorted(documented) == sorted(WINDOWS)
-
-
-def test_every_function_is_documented() -> None:
-    documented = {cell.partition("(")[0] for cell in first_cells("expressions.md", "Functions")}
-
-    assert documented == set(FUNCTIONS)
 
 
 def test_every_field_of_nodes_and_mocks_is_named() -> None:

@@ -1,0 +1,40 @@
+"""The declaration of a built-in function, from which its checks, its help and its page are made."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from inspect import cleandoc
+
+from planc_vocabulary.type_names import TypeName
+
+
+@dataclass(frozen=True, slots=True)
+class FunctionDefinition:
+    usage: str
+    """A call with placeholders, such as `file(T, PATH)`."""
+    parameters: tuple[TypeName, ...]
+    """`any` accepts every type."""
+    returns: TypeName
+    """`any` for functions such as min, max and first, whose result type depends on the
+    arguments.
+    """
+    meaning: str
+    """A sentence or two in Markdown. Links are relative to docs/reference."""
+    indented_example: str
+    """Lines of a scenario, or a client. `tests/acceptance/docs/test_functions.py` runs them."""
+    variadic: bool = False
+    """Whether the last parameter may be repeated."""
+    needs: str = ""
+    """"world" if it inspects running nodes, so that it cannot be a declaration's default."""
+    fetches: bool = False
+    """Whether it asks the nodes, which takes time."""
+    by: bool = False
+    """Whether `by FIELD` may follow: count(leaders(store) by term)."""
+
+    @property
+    def name(self) -> str:
+        return self.usage.partition("(")[0]
+
+    @property
+    def example(self) -> str:
+        return cleandoc(self.indented_example)
