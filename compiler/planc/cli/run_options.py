@@ -1,18 +1,15 @@
-"""Definition and validation of the command-line options of `planc run`, and their translation to
-pytest options.
-"""
+"""The command-line options of `planc run`, and their translation to pytest options."""
 
 from __future__ import annotations
 
-import importlib.util
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.cli import engine_options, kubernetes_options
-from planc.cli.arguments import Parser, expression, factor, one_of, require_opt_in, whole_number
-from planc.errors import UsageError, flag_of, suggestion
+from planc.cli.arguments import Parser, expression, factor, one_of, whole_number
+from planc.errors import UsageError, suggestion
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc_host.planted_bug_option import AddPlant
 from planc_vocabulary import limits
@@ -23,33 +20,7 @@ from planc_vocabulary.simulator_versions import CURRENT, FIRST
 if TYPE_CHECKING:
     import argparse
 
-_LOCAL_ONLY = (
-    "watch",
-    "pdb",
-    "check_determinism",
-    "phases",
-    "new_baseline",
-    "allow_hosts",
-)
-_IGNORED = {"watch": ("shrink", "phases", "fail_on_unavailable"), "check_determinism": ("shrink",)}
-_EXCLUDED = {
-    "calls": ("merge", "shard"),
-    "hold": ("merge", "watch", "dask", "pdb", "n"),
-    "shard": ("merge", "watch", "lf", "check_determinism"),
-    "merge": (
-        "watch",
-        "lf",
-        "check_determinism",
-        "dask",
-        "pdb",
-        "shrink",
-        "new_baseline",
-        "dry_run",
-    ),
-}
 _MOST_SHARDS = 1000
-SHRINKING_BACKENDS = ("sim", "local", "docker")
-"""The backends on which each run of the shrinker gets a new cluster on this host."""
 
 
 def split(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
@@ -66,14 +37,6 @@ def _processes(text: str) -> str:
     if text.isdecimal():
         whole_number(0, limits.PROCESSES)(text)
     return text
-
-
-def _require_xdist() -> None:
-    """Raise UsageError if pytest-xdist is missing from the environment."""
-    if importlib.util.find_spec("xdist") is None:
-        from planc_host.program_lookup import install_wheels
-
-        raise UsageError("`-n` needs pytest-xdist", install_wheels("pytest-xdist"))
 
 
 def _simulator(text: str) -> int:
@@ -268,66 +231,6 @@ def _add_results(parser: Parser) -> None:
         help="fail if a scenario is skipped because a program or a capability is missing",
     )
     parser.output_format("diagnostics; json adds the results")
-
-
-def reject_job_conflicts(options: argparse.Namespace, extra: Sequence[str]) -> None:
-    """Raise UsageError for options that make no sense for a part of a run, or for a merge."""
-    for mode, names in _EXCLUDED.items():
-        if getattr(options, mode):
-            for name in names:
-                if getattr(options, name):
-                    raise UsageError(
-                        f"`{flag_of(name)}` cannot be combined with `--{mode}`", "leave out one"
-                    )
-    if options.merge and (options.paths or extra):
-        raise UsageError(
-            "`--merge` takes no plans and no arguments for pytest", "pass them to the jobs"
-        )
-
-
-def reject_conflicts(options: argparse.Namespace) -> None:
-    """Raise UsageError for options that cannot be combined."""
-    require_opt_in([options.on], options.allow_hosts)
-    if options.check_determinism and options.on != "sim":
-        raise UsageError(
-            f"runs on {options.on} are not reproducible", "`--check-determinism` is for --on sim"
-        )
-    if options.shrink and options.on not in SHRINKING_BACKENDS:
-        raise UsageError(
-            f"a failure cannot be shrunk on {options.on}",
-            f"`--shrink` is for --on {', '.join(SHRINKING_BACKENDS)}",
-        )
-    if options.simulator and options.on != "sim":
-        raise UsageError(f"{options.on} has no simulator", "`--simulator` is for --on sim")
-    if options.control:
-        for name in ("plant", "shrink", "new_baseline", "coverage"):
-            if getattr(options, name):
-                flag = f"--{name.replace('_', '-')}"
-                raise UsageError(f"`{flag}` cannot be combined with `--control`", "leave out one")
-    if options.dask:
-        for name in _LOCAL_ONLY:
-            if getattr(options, name):
-                flag = f"--{name.replace('_', '-')}".replace("hosts", "host")
-                raise UsageError(
-                    f"`{flag}` needs the whole run on this host", f"leave out `--dask` or `{flag}`"
-                )
-    if options.n:
-        _require_xdist()
-    if options.pdb and has_workers(options):
-        raise UsageError("several processes cannot share a debugger", "leave out `-n`")
-    if options.watch and options.check_determinism:
-        raise UsageError(
-            "`--watch` runs each scenario only once", "leave out `--check-determinism`"
-        )
-
-
-def ignored_options(options: argparse.Namespace) -> Iterator[str]:
-    """Yield a warning for each option that another option overrides."""
-    for mode, names in _IGNORED.items():
-        if getattr(options, mode):
-            for name in names:
-                if getattr(options, name):
-                    yield f"`--{name}` has no effect with `--{mode}`".replace("_", "-")
 
 
 def has_workers(options: argparse.Namespace) -> bool:

@@ -50,7 +50,8 @@ class Part:
         return type(self) is type(other) and self.__dict__ == other.__dict__
 
     def __hash__(self) -> int:
-        return object.__hash__(self)
+        # Equal nodes have equal spans, and the other fields may be whole trees.
+        return hash((type(self), self.__dict__.get("span")))
 
     def __repr__(self) -> str:
         inner = (f"{n}={value!r}" for n, value in self.__dict__.items() if n != "span")

@@ -144,13 +144,14 @@ class Plan(Part):
 
     def declaration(self, key: str) -> AnyDeclaration:
         """Return the declaration with this key, which must exist."""
-        return _by_key(self)[key]
+        return _by_key(id(self), self)[key]
 
     def find(self, key: str) -> AnyDeclaration | None:
         """Return the file-level declaration with this key, or None."""
-        return _by_key(self).get(key)
+        return _by_key(id(self), self).get(key)
 
 
 @lru_cache(maxsize=4)
-def _by_key(plan: Plan) -> dict[str, AnyDeclaration]:
+def _by_key(identity: int, plan: Plan) -> dict[str, AnyDeclaration]:
+    """The identity keeps the cache from comparing two whole plans at each lookup."""
     return {each.key: each for each in plan.declarations}

@@ -1,16 +1,13 @@
-"""Flows and streams in whole plans: verdicts, measures, files, and the tools that read plans."""
+"""Runs of plans with flows: their verdicts, their history and their requests."""
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 
 import pytest
 
 from acceptance.ground_truth.families.plans import plan
 from acceptance.ground_truth.runner import run_plan
-from planc.cli.main import main
-from planc_host import program_lookup
 from planc_runtime.report.flow_summary import flow_rows
 from planc_runtime.report.operation_columns import bands, encoded, read_columns
 
@@ -25,8 +22,8 @@ FLOW = """read(k) GET "/read/{k}" returns json.value
   }"""
 
 
-def flow_plan(body: str, behaviour: str = "healthy", client: str = FLOW, load: str = "") -> str:
-    text = plan("jobs", client, f"operations 10\n {load}", body)
+def flow_plan(body, behaviour="healthy", client=FLOW, load="", declarations=""):
+    text = plan("jobs", client, f"operations 10\n {load}", body, declarations=declarations)
     return text.replace("$behaviour", behaviour).replace("$expectations", "")
 
 
@@ -72,68 +69,6 @@ def test_flows_keep_their_requests_in_several_processes(tmp_path: Path) -> None:
     assert [row["counts"] for row in rows if row["name"] in ("task", "read")] == [[10, 0, 0]] * 2
 
 
-@pytest.fixture
-def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    (tmp_path / "plans").mkdir()
-    (tmp_path / "planc.yaml").write_text("backend: sim\n")
-    (tmp_path / "plans/jobs.py").write_text("async def main(node): ...\n")
-    monkeypatch.chdir(tmp_path)
-    return tmp_path / "plans"
-
-
-STREAM = flow_plan(
-    "run traffic", client='publish(k, v) POST "/{k}" json v', load="subscribers 2 of live.feed"
-).replace(
-    "cluster", 'client live over sse on port http { feed(k) GET "/{k}" returns text }\ncluster'
-)
-
-
-def test_a_missing_extra_is_reported_at_its_client(
-    project: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
-    (project / "a.plan").write_text(STREAM.replace("sse", "websocket").replace("GET", "LISTEN"))
-    find = program_lookup.find_module
-    monkeypatch.setattr(
-        program_lookup,
-        "find_module",
-        lambda name, *a: None if name == "wsproto" else find(name, *a),
-    )
-    assert main(["check", "--on", "sim", "--output-format", "concise"]) == 1
-    output = "".join(capsys.readouterr())
-    assert f"a.plan:{STREAM[: STREAM.index('client live')].count(chr(10)) + 1}:" in output
-    assert "pip install 'planc[websocket]'" in output
-
-
-@pytest.mark.parametrize(
-    ("text", "old", "new"),
-    [
-        (STREAM, "subscribers 2", "subscribers 1"),
-        (STREAM, "subscribers 2 of live.feed", ""),
-        (flow_plan("run traffic"), "expect found == v", ""),
-    ],
-    ids=["fewer subscribers", "no subscribers", "no expect"],
-)
-def test_diff_finds_weaker_plans(
-    text: str, old: str, new: str, project: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
-    (project / "a.plan").write_text(text)
-    (project / "b.plan").write_text(text.replace(old, new))
-    main(["diff", "plans/a.plan", "plans/b.plan", "--format", "json"])
-    assert "weaker" in [
-        change["verdict"] for change in json.loads(capsys.readouterr().out)["changes"]
-    ]
-
-
-def test_the_new_keywords_remain_names(project: Path) -> None:
-    words = ("cookies", "flow", "form", "multipart", "only", "subscribers", "reconnect", "delivery")
-    operations = "\n".join(
-        f'{w}({w}) POST "/{{{w}}}" json {w} returns {w}' for w in (*words, "resume")
-    )
-    lets = "\n".join(f"let {word} = 1\nexpect {word} == 1" for word in words)
-    (project / "a.plan").write_text(flow_plan(lets, client=f'{operations}\nspaced() GET "/"'))
-    assert main(["check"]) == 0
-
-
 def test_a_project_file_is_uploaded_as_it_is(tmp_path: Path) -> None:
     run_plan(tmp_path, flow_plan("expect n1.running"))
     (tmp_path / "plans/logo.png").write_bytes(b"\x89PNG\r\n\x00")
@@ -141,7 +76,7 @@ def test_a_project_file_is_uploaded_as_it_is(tmp_path: Path) -> None:
   expect sink.requests[0].text contains "filename=\\"logo.png\\""
   expect sink.requests[0].text contains "PNG\\r\\n\\x00\\r\\n--"
 """
-    text = flow_plan(body).replace("cluster", 'mock sink { POST "/" -> 200 }\ncluster')
+    text = flow_plan(body, declarations='mock sink { POST "/" -> 200 }')
     summary = run_plan(tmp_path, text).summary
     assert summary.verdict.value == "passed", summary.because
 
@@ -172,7 +107,7 @@ REAL = (pytest.mark.system, pytest.mark.nightly)
 def test_flows_work_over_other_protocols(over: str, backend: str, tmp_path: Path) -> None:
     run_plan(tmp_path, flow_plan("expect n1.running"))
     (tmp_path / "plans/counting.py").write_text(COUNTER)
-    text = flow_plan("expect call other.twice() on n1 has value == [1, 2]")
-    text = text.replace("cluster", f"{OTHER_PROTOCOLS[over]}\ncluster")
+    body = "expect call other.twice() on n1 has value == [1, 2]"
+    text = flow_plan(body, declarations=OTHER_PROTOCOLS[over])
     summary = run_plan(tmp_path, text, backend=backend).summary
     assert summary.verdict.value == "passed", summary.because

@@ -24,6 +24,12 @@ def test_a_plan_survives_json(plan: m.Plan) -> None:
     assert m.Plan.from_json(plan.to_json()) == plan
 
 
+def test_equal_nodes_are_one_member_of_a_set(plan: m.Plan) -> None:
+    scenario = plan.scenarios[0]
+
+    assert len({scenario, scenario.changed(), scenario.changed(timeout=3.0)}) == 2
+
+
 def test_every_node_is_located_in_a_file_of_the_plan(plan: m.Plan) -> None:
     files = {plan.path, *plan.uses}
     items = [item for item in m.walk(plan) if isinstance(item, m.Item)]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from planc.cli.run_options import SHRINKING_BACKENDS
+from planc.cli.run_option_conflicts import SHRINKING_BACKENDS
 from planc.execution.runner.flake_rates import by_scenario
 from planc.execution.runner.violation_classification import violations_of
 from planc_host.text_sanitizer import sanitize

@@ -24,13 +24,11 @@ from planc.cli.output.progress import progress_display
 from planc.cli.output.run_summary import show_run, status_of
 from planc.cli.output.shrink_hint import shrink_hints
 from planc.cli.output.transcript import Transcript
+from planc.cli.run_option_conflicts import ignored_options, reject_conflicts, reject_job_conflicts
 from planc.cli.run_options import (
     has_workers,
-    ignored_options,
     pytest_options,
     real_time_concurrency,
-    reject_conflicts,
-    reject_job_conflicts,
     run_parser,
     split,
 )

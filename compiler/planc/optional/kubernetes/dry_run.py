@@ -107,7 +107,7 @@ class _Checker:
             self._target, deploys=usage.deploys, creates_namespace=result.creates_namespace
         )
         access = await review_access(client, features, usage)
-        result.permissions = access.required
+        result.permissions = access.missing_verbs
         if result.creates_namespace:
             body = manifests.namespace(self._settings)
             await self._create(f"create namespace {client.namespace}", r.NAMESPACES, body)
@@ -122,7 +122,9 @@ class _Checker:
                 await self._check_release(scenario.plan, cluster, inside)
             for cluster in scenario.adopted:
                 find = partial(self._find_pods, scenario.plan, cluster)
-                await self._check(f"find the pods of cluster {cluster.name}", find, key=cluster)
+                await self._check(
+                    f"find the pods of cluster {cluster.name}", find, key=(scenario.plan, cluster)
+                )
             await self._check_faults(scenario, inside)
         return result
 
@@ -191,7 +193,7 @@ class _Checker:
 
         try:
             await self._check(
-                f"render the release of cluster {cluster.name}", render_objects, key=cluster
+                f"render the release of cluster {cluster.name}", render_objects, key=(plan, cluster)
             )
         except NoHelm:
             self._result.unchecked.append(f"the chart of cluster {cluster.name}, without `helm`")
@@ -201,14 +203,16 @@ class _Checker:
             name = f"{body['kind']} {body['metadata'].get('name', '')}"
             targets[cluster].append(name)
             accepted = await self._check(
-                f"deploy {name}", partial(self._deploy, body, inside), key=cluster
+                f"deploy {name}", partial(self._deploy, body, inside), key=(plan, cluster)
             )
             if accepted and not inside:
                 del self._result.checks[f"deploy {name}"]
         if objects:
             find = partial(self._find_workload, plan, cluster, objects)
             try:
-                await self._check(f"find the pods of cluster {cluster.name}", find, key=cluster)
+                await self._check(
+                    f"find the pods of cluster {cluster.name}", find, key=(plan, cluster)
+                )
             except NotStatic:
                 self._result.unchecked.append(f"the pods of cluster {cluster.name}")
 

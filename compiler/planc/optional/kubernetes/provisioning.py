@@ -66,7 +66,7 @@ class Provisioner:
             target, deploys=self._usage.deploys, creates_namespace=namespace is None
         )
         self._access = await review_access(client, self._features, self._usage)
-        preflight.require_permissions(self._access.required, client.namespace)
+        preflight.require_permissions(self._access.missing_verbs, client.namespace)
         if namespace is None:
             self.settings = replace(self.settings, owns_namespace=True)
             await client.create(r.NAMESPACES, manifests.namespace(self.settings))

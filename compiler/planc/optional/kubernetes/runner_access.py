@@ -28,8 +28,8 @@ from planc_runtime.optional.kubernetes.resources import CLUSTER_ROLES, Object
 
 @dataclass(frozen=True)
 class Access:
-    required: dict[Permission, list[str]]
-    """Each permission with the verbs that the user lacks."""
+    missing_verbs: dict[Permission, list[str]]
+    """The verbs that the user lacks, for each permission that the run requires."""
     more_rules: list[Object]
     """The rules of the runner's Role beyond those of the features."""
 
@@ -42,18 +42,24 @@ async def review_access(client: Client, features: Collection[str], usage: PlanUs
             resource = await client.resource_of(version, kind)
             if resource.namespaced and (permission := permission_to_deploy(resource, kind)):
                 kinds.append(permission)
-    required = await preflight.review(client, [*permissions_of(features), *kinds])
-    # They serve the releases that only the runner can render, and the versions of upgrades.
-    optional = await preflight.review(client, optional_permissions(features))
-    held = [e for e in (*kinds, *optional) if not (required.get(e) or optional.get(e))]
-    return Access(required, [*rbac_rules(held), *await _delegated_rules(client, objects)])
+    missing = await preflight.review(client, [*permissions_of(features), *kinds])
+    # These serve the releases that only the runner can render, and the versions of upgrades.
+    missing_optional = await preflight.review(client, optional_permissions(features))
+    granted = [
+        permission
+        for permission in (*kinds, *missing_optional)
+        if not missing.get(permission) and not missing_optional.get(permission)
+    ]
+    return Access(missing, [*rbac_rules(granted), *await _delegated_rules(client, objects)])
 
 
 async def _objects_of(client: Client, usage: PlanUsage) -> list[Object]:
     """Return the objects that can be rendered here. The scenario reports a release's errors."""
-    clusters = {each: scenario.plan for scenario in usage.scenarios for each in scenario.deployed}
+    clusters = dict.fromkeys(
+        (each, scenario.plan) for scenario in usage.scenarios for each in scenario.deployed
+    )
     objects = []
-    for cluster, plan in clusters.items():
+    for cluster, plan in clusters:
         with suppress(NotStatic, CannotRun):
             objects += await release_objects(client, usage.root, plan, cluster)
     return objects

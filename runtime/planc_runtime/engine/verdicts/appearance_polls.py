@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, field
+from enum import Enum, auto
 from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
@@ -41,6 +42,15 @@ _EARLY_CONFIRMATION = 5.0
 """The seconds after which such a series omits the remaining lookups."""
 
 
+class _State(Enum):
+    WATCHING = auto()
+    """The deadline is ahead, and something could still violate the check, such as a duplicate."""
+    AWAITING = auto()
+    """The deadline is ahead, but the check can end as soon as all rows have appeared."""
+    DUE = auto()
+    """The deadline has come, so the next snapshot without an error is final."""
+
+
 @dataclass(slots=True)
 class AppearancePolls:
     wanted: Appears
@@ -57,7 +67,7 @@ class AppearancePolls:
     dead_source: Callable[[], str]
     """Says why the query can never be answered again, if that is so."""
     is_hurried: bool
-    """See `CrossServiceChecks`."""
+    """Whether the first certain violation ends the check, as in a trial of a hunt."""
     snapshots: list[Snapshot] = field(default_factory=list)
     error: str = ""
     """The reason why no snapshot is final, if none is."""
@@ -67,34 +77,54 @@ class AppearancePolls:
 
     async def run(self) -> None:
         """Add snapshots until one poll at the deadline succeeds, or the check can end early."""
-        now, lookups, within = self.context.now, self.lookups, self.rule.within
-        deadline = self.rule.since + within
-        attempts, is_due, pauses = 0, False, pauses_for(within)
+        within = self.rule.within
+        pauses, due_polls, is_due = pauses_for(within), 0, False
         while True:
-            is_due = is_due or now() >= deadline
-            may_end = not is_due and self._may_end()
-            reads = await self._read(is_due, may_end)
-            began = min((each.began for each in reads), default=now())
-            errors = self._record(began, [each.results for each in reads], is_due)
-            attempts += is_due
-            # Among many lookups, a few may each fail once.
-            tried = lookups.attempts if lookups.pace.is_on and lookups.has_failed else attempts
-            if is_due and (not errors or tried >= _ATTEMPTS):
-                break
+            state = self._state(is_due)
+            reads = await self._read(state)
+            began = min((each.began for each in reads), default=self.context.now())
+            results = [each.results for each in reads]
+            errors = self._record(began, results, is_due=state is _State.DUE)
+            if state is _State.DUE:
+                due_polls += 1
+                if not errors or self._attempts(due_polls) >= _ATTEMPTS:
+                    break
             if errors and self.dead_source():
                 break
             if self.is_hurried and self._findings().violations:
                 return
-            if may_end and not errors and lookups.is_covered and await self._is_complete(reads):
-                self._record(began, [each.results for each in reads], True)
+            if state is _State.AWAITING and not errors and await self._is_complete(reads):
+                self._record(began, results, is_due=True)
                 return
-            pause, left = next(pauses), deadline - now()
-            pause = min(pause, _AWAITING_PAUSE) if may_end else pause
-            await asyncio.sleep(retry_pause(within) if is_due else max(0.0, min(pause, left)))
-            is_due = is_due or left <= pause
+            is_due = await self._pause(state, next(pauses))
         self.error = "; ".join(errors)
         if within and not errors and not (found := self._findings()).violations:
             await self._confirm(reads, within, has_relapsed=found.has_relapsed, is_due=True)
+
+    @property
+    def _deadline(self) -> float:
+        return self.rule.since + self.rule.within
+
+    def _state(self, is_due: bool) -> _State:
+        if is_due or self.context.now() >= self._deadline:
+            return _State.DUE
+        return _State.AWAITING if self._may_end() else _State.WATCHING
+
+    def _attempts(self, due_polls: int) -> int:
+        """Among many lookups, a few may each fail once, so each lookup has its own attempts."""
+        lookups = self.lookups
+        return lookups.attempts if lookups.pace.is_on and lookups.has_failed else due_polls
+
+    async def _pause(self, state: _State, pause: float) -> bool:
+        """Sleep until the next poll, and return whether that poll is at the deadline."""
+        if state is _State.DUE:
+            await asyncio.sleep(retry_pause(self.rule.within))
+            return True
+        if state is _State.AWAITING:
+            pause = min(pause, _AWAITING_PAUSE)
+        left = self._deadline - self.context.now()
+        await asyncio.sleep(max(0.0, min(pause, left)))
+        return left <= pause
 
     def _may_end(self) -> bool:
         """Return whether nothing is under way that could fail a check whose rows have appeared."""
@@ -111,6 +141,8 @@ class AppearancePolls:
 
     async def _is_complete(self, reads: Sequence[Read]) -> bool:
         """Return whether everything has appeared, also in further reads of a balancer."""
+        if not self.lookups.is_covered:
+            return False
         seconds = min(self.rule.within, _EARLY_CONFIRMATION)
         for _ in range(1 if is_lookup(self.wanted) else _EARLY_SERIES):
             if (found := self._findings()).awaited or found.has_relapsed:
@@ -143,7 +175,7 @@ class AppearancePolls:
                 self.snapshots.append(Snapshot(began, ended, self._latest[node], node, final))
         return errors
 
-    async def _read(self, is_due: bool, may_end: bool) -> list[Read]:
+    async def _read(self, state: _State) -> list[Read]:
         """Return the read of the query, or the latest read of each operation's lookup."""
         query, lookups = self.wanted.query, self.lookups
         if not is_lookup(self.wanted):
@@ -165,5 +197,7 @@ class AppearancePolls:
                     self._unseen.add(id(each.operation))
             else:
                 steps[key := canonical(used)] = step
-                open_keys.update([key] if id(each.operation) in open_operations else ())
-        return await lookups.read(steps, open_keys, is_due=is_due, watches=not may_end)
+                if id(each.operation) in open_operations:
+                    open_keys.add(key)
+        is_due, watches = state is _State.DUE, state is not _State.AWAITING
+        return await lookups.read(steps, open_keys, is_due=is_due, watches=watches)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import dropwhile
+
 from planc_runtime.engine.control_hooks import FlowCheck
 from planc_runtime.optional.controls.controls_for_conditions import is_permissive
 from planc_runtime.optional.controls.detection_requirement_types import (
@@ -30,15 +32,18 @@ def _of_examined_values(check: FlowCheck) -> Requirement:
     parts = list(subexpressions(check.step.condition))
     names = flow.sources([check.step.condition])
     calls = [step for step in earlier if isinstance(step, FlowCall) and step.name in names]
-    # Another `expect`, or an `until`, can stop a flow with a wrong value before it gets here.
-    has_rival = sum(isinstance(step, FlowExpect) for step in flow.steps) > 1
-    # A wrong value can also make a flow take another path, or stop it at a `let`.
-    is_guarded = has_rival or not flow.is_plain or any(step.until is not None for step in calls)
+    # If a wrong value can stop the flow before this line, any check may detect the defect in its
+    # place. Another `expect` can stop it, and so can an `until`, a branch or a `let`.
+    has_other_expect = sum(isinstance(step, FlowExpect) for step in flow.steps) > 1
+    has_until = any(step.until is not None for step in calls)
+    may_stop_earlier = has_other_expect or has_until or not flow.is_plain
+    # A condition such as `!=` also holds for most wrong values.
+    may_accept_wrong_value = any(map(is_permissive, parts))
     operations = frozenset(f"{client.name}.{step.operation}" for step in calls)
     return Requirement(
         ControlSettings(FLOW_CONTROL, operations=operations),
         CheckedPart(frozenset({check.workload.name})),
-        shared=is_guarded or any(map(is_permissive, parts)),
+        shared=may_stop_earlier or may_accept_wrong_value,
         relevant=bool(calls),
     )
 
@@ -46,11 +51,12 @@ def _of_examined_values(check: FlowCheck) -> Requirement:
 def _of_own_writes(check: FlowCheck) -> Requirement:
     """Require a flow that reads what it has written to notice if the write is dropped."""
     client = check.workload.client
-    verbs = [client.operations[each].meaning.verb for each in client.operations_within(check.flow)]
-    written = next((at for at, verb in enumerate(verbs) if at and verb in WRITES), len(verbs))
+    _flow, *called = client.operations_within(check.flow)
+    verbs = (client.operations[each].meaning.verb for each in called)
+    from_first_write = dropwhile(lambda verb: verb not in WRITES, verbs)
     return Requirement(
         ControlSettings("dropped-writes"),
         CheckedPart(frozenset({check.workload.name})),
         shared=True,
-        relevant=not READS.isdisjoint(verbs[written:]),
+        relevant=not READS.isdisjoint(from_first_write),
     )

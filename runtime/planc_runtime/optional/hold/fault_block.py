@@ -1,4 +1,8 @@
-"""A fault that lasts as long as a block of a user's test, and whether that block has met it."""
+"""A fault that lasts as long as a `with` block of a user's test.
+
+The test proves something only if it sends a request while the fault is active, which is tracked
+here.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +39,7 @@ class FaultBlock:
     _restart: asyncio.Task[None] | None = None
 
     def require_lasting(self) -> None:
-        """Raise CannotRun unless the block can still meet the fault."""
+        """Raise CannotRun if the fault is over before the block begins."""
         if not self.actions:
             raise CannotRun("the statement injects no fault", help="pass it to `run` instead")
         if (ended := self._first_ended()) is None:
@@ -48,7 +52,7 @@ class FaultBlock:
         raise CannotRun(f"`{ended.record.name}` ended before the block began", help=advice)
 
     def restart_later(self) -> None:
-        """End the fault soon after the block has met it."""
+        """End the fault soon after the block's first request."""
         self._restart = asyncio.create_task(self._heal_after_outage())
 
     def touch(self, contact: Contact) -> None:
@@ -77,7 +81,7 @@ class FaultBlock:
         return self._restart is not None
 
     def problem(self) -> str | None:
-        """Return why the test cannot pass, if the block has certainly missed the fault."""
+        """Return why the test cannot pass, if it certainly sent no request during the fault."""
         # A fault that was not applied has a problem of its own.
         is_applied = any(each.record.hold is InjectionStatus.INSTALLED for each in self._own())
         if self.contact is not Contact.NONE or not is_applied:
@@ -95,7 +99,7 @@ class FaultBlock:
         )
 
     def warning(self) -> str | None:
-        """Return the doubt about a block that may have missed the fault."""
+        """Return the doubt about a block whose requests the fault may not have affected."""
         if self.contact is Contact.POSSIBLE:
             return (
                 f"planc saw no request during `{self.text}`, so the test may not have met it; "
@@ -118,15 +122,19 @@ class FaultBlock:
         return [each for each in self.faults.all if any(each.statement is e for e in self.actions)]
 
     def _first_ended(self) -> ActiveFault | None:
-        """Return a fault of an action that the cluster no longer feels."""
-        own = [each for each in self._own() if each.record.hold is not InjectionStatus.SKIPPED]
+        """Return the first fault of an action whose faults all have no more effect."""
+        applied = [each for each in self._own() if each.record.hold is not InjectionStatus.SKIPPED]
         for action in self.actions:
-            # A triggered fault has met its step. If there was none, the fault was not applied.
-            if not (isinstance(action, Fault) and action.trigger is not None):
-                faults = [e for e in own if e.statement is action]
-                if faults and not any(e.record.end is None or _leaves_damage(e) for e in faults):
-                    return faults[0]
+            if isinstance(action, Fault) and action.trigger is not None:
+                continue  # It is injected at an I/O step, which shows that the node was in use.
+            faults = [each for each in applied if each.statement is action]
+            if faults and not any(map(_has_effect, faults)):
+                return faults[0]
         return None
+
+
+def _has_effect(fault: ActiveFault) -> bool:
+    return fault.record.end is None or _leaves_damage(fault)
 
 
 def _leaves_damage(fault: ActiveFault) -> bool:

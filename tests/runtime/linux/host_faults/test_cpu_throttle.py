@@ -1,6 +1,9 @@
 """CPU throttling grants the requested share, including in combination with other faults."""
 
 import asyncio
+import os
+import time
+from pathlib import Path
 
 import pytest
 from tests.runtime.linux.host_faults.conftest import Compiled, Run, Stage, eventually
@@ -34,13 +37,21 @@ int main(void) {
 @pytest.mark.parametrize("share", [0.05, 0.2])
 def test_a_busy_node_gets_its_share_and_no_more(run: Run, compiled: Compiled, share: float) -> None:
     async def main(stage: Stage) -> None:
-        await stage.program("n1", compiled(THREADS))
+        node = await stage.program("n1", compiled(THREADS))
+        pid = node.incarnation.started.result().pid
         lease = await stage.world.set_resources("n1", ResourceRule(cpu=share))
+        began, used_before = time.monotonic(), _cpu_seconds(pid)
+
+        def has_its_share() -> bool:
+            seconds = time.monotonic() - began
+            used = _cpu_seconds(pid) - used_before
+            return seconds >= 2.0 and 0.5 * share < used / seconds < 1.5 * share
+
         # A node supervisor that waits for a CPU lets the node run on meanwhile. The excess is
         # deducted later, so the overall share is correct.
         async with asyncio.timeout(60.0):
-            while (account := await _account(stage))["used"] > share * 1.5 * account["seconds"]:
-                pass
+            while not has_its_share():  # noqa: ASYNC110
+                await asyncio.sleep(0.1)
         healed = await lease.heal()
         assert healed.hold is InjectionStatus.INSTALLED
         assert healed.data["stops"] > 3
@@ -48,18 +59,10 @@ def test_a_busy_node_gets_its_share_and_no_more(run: Run, compiled: Compiled, sh
     run(main)
 
 
-async def _account(stage: Stage) -> dict[str, float]:
-    """Return the node's CPU usage since the fault began, after it was stopped a few times."""
-    while True:
-        await asyncio.sleep(0.5)
-        incarnation = stage.world._nodes["n1"].incarnation
-        assert incarnation is not None
-        account = await stage.world._control.request(
-            incarnation, "host_fault", state={"what": "account"}
-        )
-        assert account is not None
-        if account["seconds"] >= 2.0 and account["stops"] > 3:
-            return account
+def _cpu_seconds(pid: int) -> float:
+    """Return the kernel's own account of a process: its `utime` and `stime` in proc(5)."""
+    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def test_a_node_that_wants_little_is_never_stopped(run: Run) -> None:
