@@ -24,7 +24,7 @@ from planc_runtime.optional.overlaps.changes import (
     tables_at,
 )
 from planc_runtime.optional.overlaps.commits import Commits
-from planc_runtime.optional.overlaps.ledger import STEP, Kind, Ledger, Posting
+from planc_runtime.optional.overlaps.ledger import STEP, CommittedChange, Kind, Ledger
 from planc_runtime.optional.overlaps.observer import LATE_WAIT, POLL
 from planc_runtime.optional.overlaps.relevance import RowMarks
 
@@ -61,17 +61,17 @@ class ExpectedCommits:
     def of(
         cls,
         ledger: Ledger,
-        postings: Sequence[Posting],
+        changes: Sequence[CommittedChange],
         answered: float,
         whole: Effect,
         idle: Collection[Kind],
     ) -> ExpectedCommits:
-        """Take them from the postings of one run, which must not include periodic writes."""
-        late = [each for each in postings if each.is_late]
+        """Take them from the changes of one run, which must not include periodic writes."""
+        late = [each for each in changes if each.is_late]
         of_job = {kind for each in late for kind in each.kinds if kind not in idle}
         # A commit without SQL may be a periodic write, but the job cannot have ended before it.
         of_job |= {kind for each in late for kind in each.kinds if not kind.sql}
-        counts = ledger.kinds_of({statement for each in postings for statement in each.statements})
+        counts = ledger.kinds_of({statement for each in changes for statement in each.statements})
         kinds = {}
         for part in {each.part for each in late}:
             own = [each.kinds for each in late if each.part == part]
@@ -207,10 +207,12 @@ def _amounts(
     return dict(amounts)
 
 
-def _unfinished_cells(late: Iterable[Posting], whole: Change) -> Iterable[tuple[Place, Hashable]]:
-    for posting in late:
-        for place in (each for each in posting.places if each.aspect is Aspect.CELL):
-            earlier = posting.change.rows[place.table, place.row][0].get(place.column)
+def _unfinished_cells(
+    late: Iterable[CommittedChange], whole: Change
+) -> Iterable[tuple[Place, Hashable]]:
+    for committed in late:
+        for place in (each for each in committed.places if each.aspect is Aspect.CELL):
+            earlier = committed.change.rows[place.table, place.row][0].get(place.column)
             is_new_row = (place.table, place.row) not in whole.rows
             if is_new_row and earlier not in new_values(whole, place.table, place.column):
                 yield place, earlier

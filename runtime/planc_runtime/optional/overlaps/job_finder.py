@@ -20,7 +20,7 @@ from planc_runtime.optional.overlaps.changes import (
 )
 from planc_runtime.optional.overlaps.commits import Commits
 from planc_runtime.optional.overlaps.expected_commits import Effect, ExpectedCommits, await_jobs
-from planc_runtime.optional.overlaps.ledger import Kind, Ledger, Posting, Recording
+from planc_runtime.optional.overlaps.ledger import CommittedChange, Kind, Ledger, Recording
 from planc_runtime.optional.overlaps.periodic_writes import PeriodicWrites
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start
@@ -69,7 +69,7 @@ class JobFinder:
     """The same for the writes that change what a timer changes too."""
     _first_runs: dict[Entry, FirstRun] = field(default_factory=dict)
     _last_write: Entry | None = None
-    _after_last_write: list[Posting] = field(default_factory=list)
+    _after_last_write: list[CommittedChange] = field(default_factory=list)
     _has_watched_idle: bool = False
     _watched: set[Place] = field(default_factory=set)
 
@@ -104,7 +104,7 @@ class JobFinder:
             recording = await self.ledger.from_now()
             await recording.follow(left)
             self.seconds += max(0.0, left)
-            self._after_last_write = recording.postings
+            self._after_last_write = recording.changes
             await self._watch_idle_if_needed()
 
     async def confirm(self, writes: Sequence[Entry], calls: Sequence[Entry], send: Repeat) -> None:
@@ -115,13 +115,13 @@ class JobFinder:
         began = self.ledger.observer.now()
         for write in writes:
             self._attribute(write, await self._recurring_commits(write, send))
-            for posting in await self._postings_in_timed_places(write, send):
-                if not self._is_bookkeeping(posting):
-                    self.beside_timer[posting.part.table] = write
+            for committed in await self._changes_in_timed_places(write, send):
+                if not self._is_bookkeeping(committed):
+                    self.beside_timer[committed.part.table] = write
         strays = list(self._strays(writes))
-        for entry, posting in strays:
-            if self._may_be_job(posting, calls):
-                self.unclaimed.setdefault(posting.part.table, entry)
+        for entry, committed in strays:
+            if self._may_be_job(committed, calls):
+                self.unclaimed.setdefault(committed.part.table, entry)
         self._ignore_periodic_writes(writes)
         # One request to a mock does not show that its route is periodic.
         parts = {each.part for _, each in strays if each.part.aspect is not Aspect.SENT}
@@ -147,9 +147,9 @@ class JobFinder:
         self._ignore_periodic_writes(writes)
         further = self.periodic_writes.places - earlier
         for write in filter(self._first_runs.__contains__, writes):
-            for posting in self._own_postings(write):
-                if self._shares(posting, further) and not self._is_bookkeeping(posting):
-                    self.beside_timer[posting.part.table] = write
+            for committed in self._own_changes(write):
+                if self._shares(committed, further) and not self._is_bookkeeping(committed):
+                    self.beside_timer[committed.part.table] = write
         return bool(further)
 
     def absent_jobs(self, entries: Collection[Entry]) -> list[DeclaredJob]:
@@ -161,7 +161,7 @@ class JobFinder:
         ]
 
     async def _watch_idle_if_needed(self) -> None:
-        late = (e for run in self._first_runs.values() for e in run.recording.postings if e.is_late)
+        late = (e for run in self._first_runs.values() for e in run.recording.changes if e.is_late)
         if self._has_watched_idle or not (self._after_last_write or any(late)):
             return
         began = self.ledger.observer.now()
@@ -171,18 +171,18 @@ class JobFinder:
         for entry in self._first_runs:
             self._attribute(entry, self._first_commits(entry))
 
-    def _own_postings(self, entry: Entry) -> list[Posting]:
+    def _own_changes(self, entry: Entry) -> list[CommittedChange]:
         """A worker's poll that shares a read with a request does not make that request a job."""
         polls = {kind for kind in self.periodic_writes.idle if kind.sql}
         return [
             replace(each, job_kinds=each.job_kinds - polls)
-            for each in self._first_runs[entry].recording.postings
+            for each in self._first_runs[entry].recording.changes
             if not self.periodic_writes.explain(each)
         ]
 
     def _first_commits(self, entry: Entry) -> ExpectedCommits:
         run = self._first_runs[entry]
-        own = self._own_postings(entry)
+        own = self._own_changes(entry)
         idle = self.periodic_writes.idle | {
             kind for kind in run.recording.without_effect if kind.sql
         }
@@ -200,9 +200,9 @@ class JobFinder:
         """Give a call the effects and the statements of its request and of its job."""
         recording, (change, sent), statements = self._first_runs[entry]
         late = parts_of(expected.places)
-        own = [e for e in self._own_postings(entry) if not e.is_late or e.part in late]
+        own = [e for e in self._own_changes(entry) if not e.is_late or e.part in late]
         parts = {each.part for each in own}
-        foreign = {each.part for each in recording.postings} - parts
+        foreign = {each.part for each in recording.changes} - parts
         end = max([recording.first_read, *(each.time for each in own)])
         entry.late = expected
         entry.note_effects(
@@ -233,13 +233,13 @@ class JobFinder:
             expected = expected.narrowed_to(progress)
         return expected
 
-    async def _postings_in_timed_places(self, write: Entry, send: Repeat) -> list[Posting]:
+    async def _changes_in_timed_places(self, write: Entry, send: Repeat) -> list[CommittedChange]:
         """Return what a write changes itself, although a timer changes it too."""
         run, late = self._first_runs[write], parts_of(write.late.places)
         duration = run.recording.first_read - run.recording.began
         shared = [
             each
-            for each in run.recording.postings
+            for each in run.recording.changes
             if self._shares(each, self.periodic_writes.places)
         ]
         of_job = [
@@ -258,25 +258,27 @@ class JobFinder:
         ]
         if not of_request or not (stage := await send_from_home(send, write)):
             return of_job
-        again = (await self.ledger.after_response(stage.contents, stage.sent)).postings
+        again = (await self.ledger.after_response(stage.contents, stage.sent)).changes
         parts = {each.part for each in again if self._shares(each, self.periodic_writes.places)}
         if write.late.places:
             job = write.late
             await await_jobs(self.ledger, [job], stage.contents, stage.sent, job.limit)
         return of_job + [each for each in of_request if each.part in parts]
 
-    def _shares(self, posting: Posting, timed: Collection[Place]) -> bool:
+    def _shares(self, committed: CommittedChange, timed: Collection[Place]) -> bool:
         """Return whether leaving out the periodic writes in some places would hide a change."""
-        part = posting.part
+        part = committed.part
         if part.aspect is Aspect.ADDED:
-            rows = posting.change.added[part.table]
+            rows = committed.change.added[part.table]
             return part in timed and all(map(self.periodic_writes.marks[part.table].match, rows))
-        return any(place.is_within(timed) for place in posting.places)
+        return any(place.is_within(timed) for place in committed.places)
 
-    def _is_bookkeeping(self, posting: Posting) -> bool:
+    def _is_bookkeeping(self, committed: CommittedChange) -> bool:
         bookkeeping = self.ledger.observer.relevance.bookkeeping
-        change = posting.change
-        return all(renews_time(e, change) or bookkeeping.covers(e, change) for e in posting.places)
+        change = committed.change
+        return all(
+            renews_time(e, change) or bookkeeping.covers(e, change) for e in committed.places
+        )
 
     def _ignore_periodic_writes(self, writes: Sequence[Entry]) -> None:
         observer, own = self.ledger.observer, _parts_of_writes(writes)
@@ -291,18 +293,18 @@ class JobFinder:
         removals = {Place(Aspect.REMOVED, table) for table in self.periodic_writes.marks}
         observer.relevance.timed |= removals - own
 
-    def _strays(self, writes: Sequence[Entry]) -> Iterable[tuple[Entry, Posting]]:
+    def _strays(self, writes: Sequence[Entry]) -> Iterable[tuple[Entry, CommittedChange]]:
         """Yield the late changes that are neither periodic writes nor expected of a job."""
         for write in writes:
-            for posting in self._own_postings(write):
-                if posting.is_late and posting.part not in parts_of(write.late.places):
-                    yield write, posting
+            for committed in self._own_changes(write):
+                if committed.is_late and committed.part not in parts_of(write.late.places):
+                    yield write, committed
         if self._last_write is not None:
-            for posting in self._after_last_write:
-                if not self.periodic_writes.explain(posting):
-                    yield self._last_write, posting
+            for committed in self._after_last_write:
+                if not self.periodic_writes.explain(committed):
+                    yield self._last_write, committed
 
-    def _may_be_job(self, stray: Posting, calls: Sequence[Entry]) -> bool:
+    def _may_be_job(self, stray: CommittedChange, calls: Sequence[Entry]) -> bool:
         """Return False for a scheduler's upkeep, which has nothing to do with the calls."""
         part = stray.part
         if part.aspect is Aspect.SENT:
@@ -341,7 +343,7 @@ def _is_used(table: str, calls: Sequence[Entry]) -> bool:
     )
 
 
-def _copies_from(posting: Posting, calls: Sequence[Entry]) -> bool:
+def _copies_from(committed: CommittedChange, calls: Sequence[Entry]) -> bool:
     """Return whether a new row has the key or a text of a row that some call has added."""
     values: set[str] = set()
     for change in (call.change for call in calls):
@@ -349,5 +351,5 @@ def _copies_from(posting: Posting, calls: Sequence[Entry]) -> bool:
         for row in (row for rows in change.added.values() for row in rows):
             values.update(cell for cell in row.values() if isinstance(cell, str))
     values -= {NOW, ""}
-    rows = posting.change.added.get(posting.part.table, ())
+    rows = committed.change.added.get(committed.part.table, ())
     return any(str(cell) in values for row in rows for cell in row.values())

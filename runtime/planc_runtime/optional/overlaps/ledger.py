@@ -47,7 +47,7 @@ class Kind(NamedTuple):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Posting:
+class CommittedChange:
     """What one commit has done to one part of a table, or the requests to one route of a mock."""
 
     part: Place
@@ -130,7 +130,7 @@ class Recording:
         """The end of the first read after the response."""
         self.contents = contents
         """The tables at the last read."""
-        self.postings: list[Posting] = []
+        self.changes: list[CommittedChange] = []
         self.without_effect: set[Kind] = set()
         """The statements that have been committed without changing anything, as polls are."""
         self.renewed: set[tuple[str, str]] = set()
@@ -159,7 +159,7 @@ class Recording:
         self.first_read = self._observer.now()
 
     async def _read(self) -> None:
-        """Post what has changed since the last read."""
+        """Record what has changed since the last read."""
         observer, earlier = self._observer, self.contents
         self._has_new_commits()
         for _ in range(_READS):
@@ -177,7 +177,7 @@ class Recording:
         for part in sorted(parts_of(places)):
             own = frozenset(each for each in statements if self._can_change(each, part))
             idle -= own
-            posting = Posting(
+            committed = CommittedChange(
                 part,
                 frozenset(place for place in places if place.part == part),
                 change,
@@ -187,7 +187,7 @@ class Recording:
                 follows_response=observer.now() >= self.first_read,
                 job_kinds=frozenset(self._ledger.kinds_of(filter(self._is_of_job, own))),
             )
-            self.postings.append(posting)
+            self.changes.append(committed)
         self.without_effect.update(self._ledger.kinds_of(idle))
 
     def _unseen_removals(self, statements: Sequence[SqlStatement], change: Change) -> list[Place]:

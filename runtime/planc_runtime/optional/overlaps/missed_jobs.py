@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 
 from planc_runtime.optional.overlaps.changes import Aspect, parts_of
 from planc_runtime.optional.overlaps.job_finder import JobFinder, Repeat, send_from_home
-from planc_runtime.optional.overlaps.ledger import Posting
+from planc_runtime.optional.overlaps.ledger import CommittedChange
 from planc_runtime.optional.overlaps.stages import Entry
 from planc_vocabulary.overlaps import JOB_WINDOW
 
@@ -31,8 +31,8 @@ class MissedJobs:
         clusters, suspects = set(map(self.job_finder.ledger.cluster_of, uncalled)), {}
         for write in sorted(writes, key=lambda each: each.position):
             clusters = clusters - {kind.cluster for kind in write.late.commits}
-            if clusters and (postings := await self._further_work(write, clusters)):
-                suspects[write] = clusters, {each.part for each in postings}
+            if clusters and (changes := await self._further_work(write, clusters)):
+                suspects[write] = clusters, {each.part for each in changes}
         if suspects:
             # The timers of a late worker have begun late too.
             await self.job_finder.watch_again(writes)
@@ -41,7 +41,7 @@ class MissedJobs:
             if tables := frozenset(each.part.table for each in again if each.part in parts):
                 self.tables[write] = tables
 
-    async def _further_work(self, write: Entry, silent: Collection[str]) -> list[Posting]:
+    async def _further_work(self, write: Entry, silent: Collection[str]) -> list[CommittedChange]:
         if (stage := await send_from_home(self.repeat, write)) is None:
             self.refused.append(write)
             return []
@@ -54,17 +54,17 @@ class MissedJobs:
         first = self.job_finder.ledger.kinds_of(each for each in write.statements if each.sql)
         of_request = first.keys() - self.job_finder.periodic_writes.idle
 
-        def is_further(posting: Posting) -> bool:
-            kinds = [kind for kind in posting.kinds - of_request if kind.cluster in silent]
-            if posting.part in known:
+        def is_further(committed: CommittedChange) -> bool:
+            kinds = [kind for kind in committed.kinds - of_request if kind.cluster in silent]
+            if committed.part in known:
                 # Expected commits leave out the statements that the idle system sends too.
                 new = (kind for kind in kinds if kind not in first and kind.sql not in known_sql)
-                return posting.is_late and any(new)
+                return committed.is_late and any(new)
             # A known job may take another path after a restore, as when its file is gone.
-            is_unseen_job = posting.is_late and not (posting.kinds or write.late.places)
-            return bool(kinds) or is_unseen_job or posting.part.aspect is Aspect.SENT
+            is_unseen_job = committed.is_late and not (committed.kinds or write.late.places)
+            return bool(kinds) or is_unseen_job or committed.part.aspect is Aspect.SENT
 
         own = (
-            each for each in recording.postings if not self.job_finder.periodic_writes.explain(each)
+            each for each in recording.changes if not self.job_finder.periodic_writes.explain(each)
         )
         return list(filter(is_further, own))

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from planc_runtime.optional.databases.contents import Contents, Row
 from planc_runtime.optional.overlaps.cell_values import masked
 from planc_runtime.optional.overlaps.changes import Aspect, Place
-from planc_runtime.optional.overlaps.ledger import Kind, Ledger, Posting
+from planc_runtime.optional.overlaps.ledger import CommittedChange, Kind, Ledger
 from planc_runtime.optional.overlaps.relevance import RowMarks
 
 LONGEST_PERIOD = 10.5
@@ -27,16 +27,16 @@ class PeriodicWrites:
     idle: set[Kind] = field(default_factory=set)
     """The statements that need no call, whether or not they change something."""
     renewed: set[tuple[str, str]] = field(default_factory=set)
-    _postings: dict[Place, list[Posting]] = field(default_factory=dict)
+    _changes: dict[Place, list[CommittedChange]] = field(default_factory=dict)
 
-    async def watch(self, ledger: Ledger) -> list[Posting]:
+    async def watch(self, ledger: Ledger) -> list[CommittedChange]:
         """Learn from the idle system, and return the changes that did not recur."""
         recording = await ledger.from_now()
         await recording.follow(LONGEST_PERIOD)
-        first = list(recording.postings)
+        first = list(recording.changes)
 
-        def later() -> list[Posting]:
-            return recording.postings[len(first) :]
+        def later() -> list[CommittedChange]:
+            return recording.changes[len(first) :]
 
         if first:
             await recording.follow(_SHORTEST_REPETITION)
@@ -47,30 +47,32 @@ class PeriodicWrites:
         self._learn(_recurring(first, later()), _recurring(later(), first), recording.contents)
         self.idle |= recording.without_effect
         self.renewed |= recording.renewed
-        return [each for each in recording.postings if not self.explain(each)]
+        return [each for each in recording.changes if not self.explain(each)]
 
-    def explain(self, posting: Posting) -> bool:
+    def explain(self, committed: CommittedChange) -> bool:
         """Return whether the idle system makes the same change in the same way."""
-        part, marks = posting.part, self.marks.get(posting.part.table)
+        part, marks = committed.part, self.marks.get(committed.part.table)
         if marks and marks.values and part.aspect in (Aspect.CELL, Aspect.REMOVED):
             # The later states of a timer's own rows may be too brief to show while idle.
-            rows = [posting.change.rows[part.table, e.row][0] for e in posting.places if e.row]
+            rows = [committed.change.rows[part.table, e.row][0] for e in committed.places if e.row]
             if rows and all(map(marks.match, rows)):
                 return True
-        if not _is_made_like(posting, self._postings.get(part, ())):
+        if not _is_made_like(committed, self._changes.get(part, ())):
             return False
         if marks and part.aspect is Aspect.ADDED:
-            return all(map(marks.match, posting.change.added[part.table]))
-        return all(place.is_within(self.places) for place in posting.places)
+            return all(map(marks.match, committed.change.added[part.table]))
+        return all(place.is_within(self.places) for place in committed.places)
 
     def expected_in(self, part: Place, seconds: float) -> float:
         """Return how many periodic writes change a part in some time, at most."""
-        return len(self._postings.get(part, ())) * seconds / LONGEST_PERIOD
+        return len(self._changes.get(part, ())) * seconds / LONGEST_PERIOD
 
-    def _learn(self, first: Sequence[Posting], later: Sequence[Posting], tables: Contents) -> None:
+    def _learn(
+        self, first: Sequence[CommittedChange], later: Sequence[CommittedChange], tables: Contents
+    ) -> None:
         for part in {each.part for each in first}:
             old, new = ([e for e in each if e.part == part] for each in (first, later))
-            self._postings[part] = old + new
+            self._changes[part] = old + new
             self.idle.update(kind for each in old + new for kind in each.kinds)
             cells = {place for each in old for place in each.places}
             has_same_cells = part.aspect is Aspect.CELL and all(e.places <= cells for e in new)
@@ -84,25 +86,27 @@ class PeriodicWrites:
                 self.marks[part.table] = _common_values(old, new, updated)
 
 
-def _recurring(postings: Iterable[Posting], others: Sequence[Posting]) -> list[Posting]:
+def _recurring(
+    changes: Iterable[CommittedChange], others: Sequence[CommittedChange]
+) -> list[CommittedChange]:
     by_part = defaultdict(list)
     for each in others:
         by_part[each.part].append(each)
-    return [each for each in postings if _is_made_like(each, by_part[each.part])]
+    return [each for each in changes if _is_made_like(each, by_part[each.part])]
 
 
-def _is_made_like(posting: Posting, others: Sequence[Posting]) -> bool:
+def _is_made_like(committed: CommittedChange, others: Sequence[CommittedChange]) -> bool:
     """Without SQL, any of the senders of simultaneous commits may have made a change."""
     kinds = {kind for each in others for kind in each.kinds}
-    if not (kinds and posting.kinds):
+    if not (kinds and committed.kinds):
         return bool(others)
-    if all(kind.sql for kind in posting.kinds):
-        return posting.kinds <= kinds
-    return not posting.kinds.isdisjoint(kinds)
+    if all(kind.sql for kind in committed.kinds):
+        return committed.kinds <= kinds
+    return not committed.kinds.isdisjoint(kinds)
 
 
 def _common_values(
-    first: Sequence[Posting], later: Sequence[Posting], left_out: set[str]
+    first: Sequence[CommittedChange], later: Sequence[CommittedChange], left_out: set[str]
 ) -> RowMarks:
     old, new = (
         _values(row for e in each for row in e.change.added[e.part.table])

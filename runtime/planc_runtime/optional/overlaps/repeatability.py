@@ -88,7 +88,7 @@ async def _after_late_work(runner: Runner, run: Run, entry: Entry) -> Run:
     if runner.has_worked(run := await runner.reread(run)):
         own = [
             replace(e, follows_response=True)
-            for e in recording.postings
+            for e in recording.changes
             if not periodic_writes.explain(e)
         ]
         entry.late = ExpectedCommits.of(

@@ -299,16 +299,16 @@ class Session:
 
     async def _follow(self, write: Entry, recording: Recording, quiet: float) -> None:
         is_awaited = quiet and write.call.name not in self.skipped
-        if is_awaited and not (recording.postings or write.is_link):
+        if is_awaited and not (recording.changes or write.is_link):
             # The first write may create the database, or leave all of its work to a queue.
             if await self._databases.discover():
                 await recording.read_response()
             quiet = _WORKER_QUIET
         await recording.follow(quiet)
-        early, count = self.state_with(recording.contents), len(recording.postings)
+        early, count = self.state_with(recording.contents), len(recording.changes)
         if is_awaited and self.job_finder.is_sought:
             await self.job_finder.follow(write, recording)
-        has_slow_work = len(recording.postings) > count
+        has_slow_work = len(recording.changes) > count
         if has_slow_work or not write.is_link:
             self._before_slow_work = early if has_slow_work else None
 

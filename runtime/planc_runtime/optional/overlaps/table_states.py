@@ -74,14 +74,14 @@ class TableStates:
 
     async def _watch_idle(self) -> dict[str, float]:
         began = time.monotonic()
-        postings = await self._periodic_writes.watch(await self._ledger())
-        return {each.part.table: each.time - began for each in postings}
+        changes = await self._periodic_writes.watch(await self._ledger())
+        return {each.part.table: each.time - began for each in changes}
 
     async def _await_changes(self, tables: Sequence[str], seconds: float) -> dict[str, float]:
         recording = await (await self._ledger()).from_now()
 
         def delays() -> dict[str, float]:
-            own = (each for each in recording.postings if not self._periodic_writes.explain(each))
+            own = (each for each in recording.changes if not self._periodic_writes.explain(each))
             late = (each for each in own if each.time > recording.began + JOB_WINDOW)
             return {e.part.table: e.time - recording.began for e in late if e.part.table in tables}
 
