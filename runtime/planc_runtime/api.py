@@ -314,6 +314,7 @@ from planc_runtime.plan.variables import do_set as do_set
 from planc_runtime.plan.variables import invoke as invoke
 from planc_runtime.plan.variables import once as once
 from planc_runtime.plan.variables import variable as variable
+from planc_runtime.plan.written_cells import cell as cell
 
 
 def _run(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -> None:

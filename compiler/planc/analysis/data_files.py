@@ -10,6 +10,7 @@ from planc import model as m
 from planc.analysis.file_path_resolver import PathError, resolve
 from planc.analysis.resolver_base import ResolverBase
 from planc.source.span import Span
+from planc_formats.case_files.records import Written
 
 
 class NotJson(Exception):
@@ -43,6 +44,8 @@ def literal_of(value: Any, span: Span) -> m.Expression:
         case list():
             items = tuple(literal_of(each, span) for each in value)
             return m.ListOf(span=span, type="list", items=items)
+        case Written():
+            return literal_of(value.value, span).changed(cell_text=value.text)
         case None:
             return m.Constant(span=span, type="none", value=None)
         case bool():

@@ -174,7 +174,7 @@ class _ScenarioResolver:
     def stored_cases(self, table: n.Cases, path: n.Text) -> m.Cases | None:
         from planc.analysis.case_file_loader import load_cases
 
-        cases = load_cases(self.resolver, table.span, path)
+        cases = load_cases(self.resolver, self.node, table.span, path)
         # A reader of the plan does not see the columns, so none may replace a name that it shows.
         if cases:
             for column in cases.columns:

@@ -89,6 +89,8 @@ class Expressions:
 
     def lower(self, expression: m.Expression) -> Code:
         match expression:
+            case m.Constant(value=value, cell_text=text) if text:
+                return planc("cell", Constant(value), Constant(text))
             case m.Constant(value=value, written=written):
                 return literal(value, expression.type, written)
             case m.Reference():

@@ -22,7 +22,7 @@ def lowest(value: m.Expression | None) -> float | None:
 def shape(part: Any) -> Any:
     """Return a comparable form of a model node that ignores locations and spelling."""
     if isinstance(part, m.Constant):
-        return ("constant", part.type, type(part.value).__name__, part.value)
+        return ("constant", part.type, type(part.value).__name__, part.value, part.cell_text)
     if isinstance(part, m.Item):
         fields = tuple(
             (name, shape(value))

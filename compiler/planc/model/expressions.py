@@ -44,6 +44,8 @@ class Constant(TypedExpression):
     value: Scalar
     written: str = ""
     """The source text, such as `50ms`. It is empty for a computed value."""
+    cell_text: str = ""
+    """What a cell of a file becomes in a string, if that is not the usual text: `3.10`."""
 
 
 class Reference(TypedExpression):

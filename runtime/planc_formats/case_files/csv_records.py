@@ -1,60 +1,86 @@
 """Reader of CSV (RFC 4180), as spreadsheets save it and as people type it.
 
 The module `csv` does not tell which cells were quoted, and so cannot drop only the spaces that
-align a column. It also rejects a space after a closing quote.
+align a typed file. It also rejects a space after a closing quote.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from itertools import zip_longest
-from typing import NamedTuple
+from itertools import islice, zip_longest
 
-from planc_formats.case_files.records import MARKS, BadCaseFile, Record, require_unique, variable_of
+from planc_formats.case_files.csv_columns import AS_TEXT, Cell, Column, values_of
+from planc_formats.case_files.records import (
+    MARKS,
+    MAX_ROWS,
+    BadCaseFile,
+    Reading,
+    Record,
+    require_unique,
+    variable_of,
+)
 
-_AS_TEXT = ":text"
 _QUOTED = r'"((?:[^"]|"")*+)"'
 _DECLARED_SEPARATOR = re.compile(r"sep=([,;\t|])(?=\n)")
 _FIRST_SEPARATOR = re.compile(r'\s*+(?:"[^"]*"|[^\n",;\t|])*+([,;\t|])')
-_NUMBER = re.compile(r"-?(?:0|[1-9][0-9]{0,99})(\.[0-9]+)?")
-_FORMATTED_NUMBER = re.compile(r"-?[0-9][0-9.]*+(?:,[0-9][0-9,.]*+|[0-9,]*+[eE][-+][0-9]+)")
-"""A spreadsheet writes `1,234` for two different numbers, and `1.2E+11` for a truncated one."""
 
 
-class _Cell(NamedTuple):
-    written: str
-    is_quoted: bool = False
-
-    @property
-    def text(self) -> str:
-        return self.written if self.is_quoted else self.written.strip()
-
-
-def csv_records(text: str) -> Iterator[Record]:
+def csv_records(text: str, reading: Reading) -> Iterator[Record]:
     """Yield the rows below the header. Lines must end with LF. Raises BadCaseFile."""
-    rows = (row for row in _rows(text) if any(e.text or e.is_quoted for e in row[1]))
-    header_line, header = next(rows, (1, []))
-    titles = [each.text.strip() for each in header]
-    names = [e and variable_of(e.removesuffix(_AS_TEXT), header_line) for e in titles]
-    require_unique([name for name in names if name], header_line)
-    for line, cells in rows:
-        if [each.text.strip() for each in cells] == titles and len(titles) > 1:
-            raise BadCaseFile(line, "the row repeats the header", "remove it")
-        _require_fit(cells, names, line, header_line)
-        columns = zip(names, titles, cells, strict=False)
-        yield Record(line, {name: _value(e, title, line) for name, title, e in columns if name})
-
-
-def _rows(text: str) -> Iterator[tuple[int, list[_Cell]]]:
     declared = _DECLARED_SEPARATOR.match(text)
     found = declared or _FIRST_SEPARATOR.match(text)
-    separator = re.escape(found[1] if found else ",")
+    separator = found[1] if found else ","
+    all_rows = _rows(text, declared.end() if declared else 0, re.escape(separator))
+    header = next((row for row in all_rows if not _is_empty(row)), [Cell(1, "")])
+    titles = [each.text.strip() for each in header]
+    names = [e and variable_of(e.removesuffix(AS_TEXT), header[0].line) for e in titles]
+    require_unique([name for name in names if name], header[0].line)
+    is_aligned = len(header) > 1 and any(
+        e.written != e.written.strip() for e in header if not e.is_quoted
+    )
+    rows = []
+    for row in islice(_cases(all_rows, len(header), reading), MAX_ROWS + 1):
+        if [each.text.strip() for each in row] == titles and len(titles) > 1:
+            raise BadCaseFile(row[0].line, "the row repeats the header", "remove it")
+        _require_fit(row, names, header[0].line)
+        row += [Cell(row[0].line, "")] * (len(names) - len(row))
+        rows.append([each._replace(is_aligned=is_aligned) for each in row])
+    columns = {}
+    for name, title, cells in zip(names, titles, zip(*rows, strict=False), strict=False):
+        if name in MARKS:
+            columns[name] = [each.scalar for each in cells]
+        elif name:
+            columns[name] = values_of(Column(name, title, cells), separator, reading)
+    for at, row in enumerate(rows):
+        yield Record(row[0].line, {name: values[at] for name, values in columns.items()})
+
+
+def _is_empty(row: list[Cell]) -> bool:
+    return not any(each.written.strip() or each.is_quoted for each in row)
+
+
+def _cases(rows: Iterator[list[Cell]], width: int, reading: Reading) -> Iterator[list[Cell]]:
+    """A row of empty cells is a case, except at the end, where spreadsheets add such rows."""
+    empty: list[list[Cell]] = []
+    for row in rows:
+        if not _is_empty(row):
+            yield from (*empty, row)
+            empty = []
+        elif len(row) > 1 or width == 1:  # A blank line is a row only in a single column.
+            empty.append(row)
+    if left_out := next((row for row in empty if len(row) > 1 or row[0].written), None):
+        message = "the empty cells at the end of the file get no test"
+        help = 'remove their rows, or write `""` in a cell of a row that is a case'
+        reading.warn(BadCaseFile(left_out[0].line, message, help))
+
+
+def _rows(text: str, position: int, separator: str) -> Iterator[list[Cell]]:
     space = rf"[^\S\n{separator}]*+"
     cell = re.compile(
         rf'(?:{space}{_QUOTED}{space}|(?!{space}")([^\n{separator}]*+))(?:({separator})|\n|\Z)'
     )
-    position, line = declared.end() if declared else 0, 1
+    line = 1
     while position < len(text):
         first_line, cells, has_more = line, [], True
         while has_more:
@@ -65,13 +91,15 @@ def _rows(text: str) -> Iterator[tuple[int, list[_Cell]]]:
                     'enclose the whole cell in quotes, and write `""` for a quote inside it',
                 )
             quoted, plain, has_more = match[1], match[2], bool(match[3])
-            cells.append(_Cell(plain) if quoted is None else _Cell(quoted.replace('""', '"'), True))
+            written = plain if quoted is None else quoted.replace('""', '"')
+            cells.append(Cell(first_line, written, is_quoted=quoted is not None))
             position, line = match.end(), line + match[0].count("\n")
-        yield first_line, cells
+        yield cells
 
 
-def _require_fit(cells: list[_Cell], names: list[str], line: int, header_line: int) -> None:
+def _require_fit(cells: list[Cell], names: list[str], header_line: int) -> None:
     """A row may omit its last cells only if they are marks, and may add only empty ones."""
+    line = cells[0].line
     for number, (name, cell) in enumerate(zip_longest(names, cells), 1):
         if cell is None and name and name not in MARKS:
             raise BadCaseFile(
@@ -79,28 +107,10 @@ def _require_fit(cells: list[_Cell], names: list[str], line: int, header_line: i
                 f"the row has no cell for the column `{name}`",
                 "write a separator even for an empty cell, and remove lines that are not rows",
             )
-        if cell is not None and cell.text and not name:
+        if cell is not None and cell.text.strip() and not name:
             raise BadCaseFile(
                 line,
                 f"cell {number} has no name in the header, which is line {header_line}",
                 "begin the file with the names of all columns, without a title above them, and "
                 "put quotes around a cell that contains the separator",
             )
-
-
-def _value(cell: _Cell, title: str, line: int) -> str | float | bool:
-    """Quotes do not affect the type, because a spreadsheet adds and drops them when it saves."""
-    text = cell.text
-    if title.endswith(_AS_TEXT):
-        return cell.written
-    if text.lower() in ("true", "false"):
-        return text.lower() == "true"
-    if number := _NUMBER.fullmatch(text):
-        return float(text) if number[1] else int(text)
-    if _FORMATTED_NUMBER.fullmatch(text):
-        raise BadCaseFile(
-            line,
-            f"`{text}` in the column `{title}` is ambiguous",
-            f"write a number like `1234.5`, or name the column `{title}{_AS_TEXT}`",
-        )
-    return text

@@ -9,7 +9,14 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Any
 
-from planc_formats.case_files.records import BadCaseFile, Record, require_unique, variable_of
+from planc_formats.case_files.records import (
+    BadCaseFile,
+    Record,
+    Written,
+    require_unique,
+    variable_of,
+    with_text,
+)
 
 MAX_DEPTH = 20
 _NEXT_ROW = re.compile(r"[^\s,\]]")
@@ -25,7 +32,9 @@ def json_records(text: str) -> Iterator[Record]:
             end = text.index("[") + 1
         while found := _NEXT_ROW.search(text, end):
             line, start = line + text.count("\n", start, found.start()), found.start()
-            decoder = json.JSONDecoder(object_pairs_hook=partial(_object, line))
+            decoder = json.JSONDecoder(
+                object_pairs_hook=partial(_object, line), parse_float=_decimal
+            )
             fields, end = decoder.raw_decode(text, start)
             if not isinstance(fields, dict):
                 raise BadCaseFile(line, "the row is not an object", _SHAPE)
@@ -41,6 +50,10 @@ def json_records(text: str) -> Iterator[Record]:
         raise BadCaseFile(line, message, "write it as a string") from None
 
 
+def _decimal(text: str) -> Any:
+    return with_text(float(text), text)
+
+
 def _object(line: int, pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     require_unique([name for name, _ in pairs], line)
     return dict(pairs)
@@ -54,6 +67,8 @@ def _require_representable(value: Any, line: int, depth: int = 0) -> None:
         case dict() | list():
             for each in (*value, *value.values()) if isinstance(value, dict) else value:
                 _require_representable(each, line, depth + 1)
+        case Written():
+            _require_representable(value.value, line)
         case int() | float() if not abs(value) <= sys.float_info.max:
             raise BadCaseFile(line, "a number is NaN or too large", "write it as a string")
         case str() if re.search("[\ud800-\udfff]", value):

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from typing import Any
 
+MAX_ROWS = 10_000
 TAGS, XFAIL = MARKS = ("tags", "xfail")
 """The columns that mark a row, and are no variables."""
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
@@ -22,7 +24,33 @@ class BadCaseFile(Exception):
 class Record:
     line: int
     fields: dict[str, Any]
-    """JSON values, by variable or mark."""
+    """JSON values, some of them `Written`, by variable or mark."""
+
+
+@dataclass(frozen=True)
+class Written:
+    """A number or a Boolean that planc would write in another way: `3.10` or `TRUE`."""
+
+    value: float
+    text: str
+
+
+@dataclass(frozen=True)
+class Reading:
+    """What a scenario does with the columns of its file, and where the warnings go."""
+
+    calculated: Collection[str] = ()
+    used_as_values: Collection[str] = ()
+    """The names that it uses in any other way than by inserting them into a string."""
+    warn: Callable[[BadCaseFile], None] = lambda warning: None
+
+
+def with_text(value: str | float, text: str) -> Any:
+    """Return a value, together with its text if a string would otherwise get another one."""
+    if isinstance(value, str):
+        return value
+    is_whole = isinstance(value, float) and value.is_integer()
+    return value if not is_whole and str(value).lower() == text else Written(value, text)
 
 
 def require_unique(names: list[str], line: int) -> None:

@@ -10,10 +10,17 @@ from typing import Any
 
 from planc_formats.case_files.csv_records import csv_records
 from planc_formats.case_files.json_records import json_records
-from planc_formats.case_files.records import TAGS, XFAIL, BadCaseFile, Record
+from planc_formats.case_files.records import (
+    MAX_ROWS,
+    TAGS,
+    XFAIL,
+    BadCaseFile,
+    Reading,
+    Record,
+    Written,
+)
 
 MAX_BYTES = 2 * 1024 * 1024
-MAX_ROWS = 10_000
 _JSON_SUFFIXES = (".json", ".jsonl", ".ndjson")
 _TAG = re.compile(r"[A-Za-z]\w*(-\w+)*")
 _SPLIT = "split it, and give each file a scenario"
@@ -24,17 +31,18 @@ _SAVE_AS = 'save it as UTF-8, which a spreadsheet calls "CSV UTF-8"'
 class Row:
     line: int
     values: dict[str, Any]
-    """JSON values, by variable. All rows of a table have the same variables."""
+    """JSON values, some of them `Written`, by variable. All rows have the same variables."""
     tags: tuple[str, ...]
     xfail: str
 
 
-def read_table(name: str, data: bytes) -> list[Row]:
+def read_table(name: str, data: bytes, reading: Reading) -> list[Row]:
     """Return the rows of the file `name`, of which there is at least one. Raises BadCaseFile."""
     if len(data) > MAX_BYTES:
         raise BadCaseFile(1, f"the file is larger than {MAX_BYTES // 1024**2} MiB", _SPLIT)
-    read = json_records if name.lower().endswith(_JSON_SUFFIXES) else csv_records
-    rows = [_row(each) for each in islice(read(_decoded(data)), MAX_ROWS + 1)]
+    text, is_json = _decoded(data), name.lower().endswith(_JSON_SUFFIXES)
+    records = json_records(text) if is_json else csv_records(text, reading)
+    rows = [_row(each) for each in islice(records, MAX_ROWS + 1)]
     if len(rows) > MAX_ROWS:
         raise BadCaseFile(rows[-1].line, f"the file has more than {MAX_ROWS:,} rows", _SPLIT)
     variables = {variable for row in rows for variable in row.values}
@@ -77,7 +85,8 @@ def _tags(value: Any, line: int) -> tuple[str, ...]:
             help = (
                 f"write words such as `slow nightly`, or rename the column `{TAGS}` if it is data"
             )
-            raise BadCaseFile(line, f"`{tag}` is not a tag", help)
+            shown = tag.text if isinstance(tag, Written) else tag
+            raise BadCaseFile(line, f"`{shown}` is not a tag", help)
     return tuple(tags)
 
 

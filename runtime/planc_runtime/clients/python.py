@@ -31,6 +31,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass, derive_class
+from planc_runtime.interfaces.text_conversion import without_text
 
 _CLOSE_TIMEOUT = 1.0
 """Seconds that a client's instances have to close after the workload ends."""
@@ -80,7 +81,7 @@ class PythonTransport:
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         instance = await self._instance(endpoint)
         try:
-            arguments = [scope[name] for name in operation.parameters]
+            arguments = [without_text(scope[name]) for name in operation.parameters]
             return Reply(Outcome.OK, value=await instance.call(operation.name, arguments))
         except ConnectionRefusedError as error:
             raise NotSent(str(error)) from error

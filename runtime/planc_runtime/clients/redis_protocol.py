@@ -6,6 +6,8 @@ import json
 from functools import lru_cache
 from typing import Any, NamedTuple
 
+from planc_runtime.interfaces.text_conversion import WrittenNumber
+
 MAX_LINE_SIZE = 1 << 16
 
 
@@ -186,6 +188,8 @@ def _size(size: int) -> bytes:
 
 
 def _text(value: Any) -> str:
+    if isinstance(value, WrittenNumber):
+        return value.text
     if isinstance(value, bool | list | tuple | dict):
         return json.dumps(value, ensure_ascii=False, default=str)
     return repr(value) if isinstance(value, int | float) else str(value)

@@ -7,10 +7,41 @@ If a value were sent in one form and compared in another, a correct response wou
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Any, Self
+
+
+class WrittenNumber:
+    """A number that keeps the text of its cell, such as `3.10`. Arithmetic gives a plain one."""
+
+    text: str
+
+    def __deepcopy__(self, _: object) -> Self:
+        return self
+
+    def __reduce__(self) -> tuple[type, tuple[Any]]:
+        plain = without_text(self)
+        return type(plain), (plain,)
+
+
+class WrittenFloat(WrittenNumber, float):
+    pass
+
+
+class WrittenInteger(WrittenNumber, int):
+    pass
+
+
+def without_text(value: Any) -> Any:
+    """Return a value for a driver or the user's code, which may accept only the exact type."""
+    if isinstance(value, WrittenFloat):
+        return float(value)
+    return int(value) if isinstance(value, WrittenInteger) else value
 
 
 def scalar_text(value: float) -> str:
     """Format a number or a boolean: true, and 5 for 5.0."""
+    if isinstance(value, WrittenNumber):
+        return value.text
     if isinstance(value, bool):
         return "true" if value else "false"
     if isinstance(value, float) and value.is_integer():

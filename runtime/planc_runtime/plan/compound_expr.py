@@ -33,7 +33,8 @@ from planc_runtime.plan.truth import (
     is_true,
     require_each_node,
 )
-from planc_runtime.plan.value_formatting import as_text, show
+from planc_runtime.plan.value_formatting import show
+from planc_runtime.plan.written_cells import inserted_text
 
 _OF_ITEMS = frozenset({"sorted", "min", "max", "sum"})
 _FIXES = {
@@ -49,7 +50,7 @@ class Text(Expr):
     pieces: tuple[Any, ...]
 
     def value(self, scope: Scope) -> str:
-        return "".join(as_text(value_of(piece, scope)) for piece in self.pieces)
+        return "".join(inserted_text(piece, scope) for piece in self.pieces)
 
     def describe(self) -> str:
         inner = (p if isinstance(p, str) else "{" + describe(p) + "}" for p in self.pieces)
@@ -229,7 +230,7 @@ def distinct_names(
     names: list[str] = []
     seen: dict[str, Any] = {}
     for each in written:
-        names.append(name := as_text(value_of(each, scope)))
+        names.append(name := inserted_text(each, scope))
         earlier = seen.setdefault(fold(name), each)
         if earlier is not each and only_expressions(earlier, each):
             raise CannotRun(

@@ -13,9 +13,10 @@ from urllib.parse import quote
 
 from planc_runtime.interfaces.percent_encoding import ANYWHERE, IN_PATH, IN_QUERY, percent_encode
 from planc_runtime.plan.compound_expr import Call, Text
-from planc_runtime.plan.expr import Expr, value_of
+from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.value_formatting import as_text
+from planc_runtime.plan.written_cells import inserted_text
 
 
 class UrlTemplate(Text):
@@ -29,7 +30,7 @@ class UrlTemplate(Text):
             if isinstance(piece, str):
                 output += percent_encode(piece, ANYWHERE)
             else:
-                text = as_text(value_of(piece, scope))
+                text = inserted_text(piece, scope)
                 is_name = "?" in output and isinstance(following, str) and following[:1] == "="
                 output += percent_encode(text, IN_QUERY if is_name else _safe_after(output, text))
         return output

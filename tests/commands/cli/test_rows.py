@@ -11,6 +11,9 @@ import pytest
 from planc.execution.impact.edit_tracker import EditTracker
 from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
 from planc.project.project import Project
+from planc_runtime import api
+from planc_runtime.engine.nodes.template_rendering import render_argv
+from planc_runtime.plan.scope import Scope
 from support import launch
 
 PLAN = """plan "Rows"
@@ -70,6 +73,7 @@ def test_diff_compares_rows_and_not_their_spelling(planc):
     assert changes(ROWS.replace("pen,3\n", "")) == [("weaker", "cases")]
     assert changes(ROWS + "cup,3") == [("stronger", "cases")]
     assert changes(ROWS.replace("pen,3", "pen,4")) == [("different", "cases")]
+    assert changes(ROWS.replace("pen,3", "pen,3.0")) == [("different", "cases")]
     assert changes(ROWS.replace("pen,3", "pen,3,,BUG")) == [("weaker", "xfail")]
     assert changes(ROWS.replace("pen,3", "pen,3,skip")) == [("weaker", "tags")]
     PLAN_FILE.write_text(INLINE_PLAN)
@@ -138,3 +142,51 @@ scenario "{word}" {
 """.replace("; ", "\n")
     )
     assert len(list(load_base_scenarios(Project.of([]), [str(PLAN_FILE)]))) == 5
+    ROWS_FILE.write_text("word,length\n3.10,3.20\n")
+    [base] = load_base_scenarios(Project.of([]), [str(PLAN_FILE)])
+    assert "3.10" in repr(base.steps)
+
+
+TYPED = """plan "Cells"
+
+mock site {
+  POST "/*" -> 200 json { url: "{path}?{query}", note: headers["note"] or none, sent: text }
+}
+
+scenario "{version} {flag} {zip} <{name}>" {
+  cases from "words.csv"
+  let r = http POST "{site.url}/{version}?f={flag}" header Note "{version} {flag}" body "{zip}"
+  expect "{r.json.url} {r.json.note} {r.json.sent} <{name}>" == wanted
+  let kept = version
+  expect str(kept) == "{version}"
+  expect http POST "{site.url}/" form { v: version } has json.sent == "v={version}"
+  expect http POST "{site.url}/" json [version, flag] has json.sent == "[3.1, true]"
+  expect version * 10 == 31 and flag == true and zip != ""
+  when flag {
+    expect python "checks:is_plain"(version)
+  }
+  when zip == "01067" {
+    expect amount * 2 == 4
+  }
+}
+"""
+
+
+@pytest.mark.process
+def test_a_string_gets_a_cell_as_it_was_typed():
+    PLAN_FILE.write_text(TYPED)
+    Path("plans/checks.py").write_text("def is_plain(value):\n    return type(value) is float\n")
+    ROWS_FILE.write_text(
+        "version,flag,zip,name,amount,wanted\n"
+        "3.1,true,01067,a,2,/3.1?f=true 3.1 true 01067 <a>\n"
+        "3.10,TRUE,10115, a ,n/a,/3.10?f=TRUE 3.10 TRUE 10115 < a >\n"
+    )
+    done = launch.planc("run")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert verdicts() == {"3.1 true 01067 <a>": "passed", "3.10 TRUE 10115 < a >": "passed"}
+
+
+@pytest.mark.parametrize("value", [(3.1, "3.10"), (True, "TRUE"), (3, " 3")])
+def test_a_command_gets_a_cell_as_one_argument(value):
+    command = api.text("install --version ", api.let("version", api.cell(*value)))
+    assert render_argv(command, Scope()) == ("install", "--version", value[1])

@@ -75,6 +75,8 @@ class Evaluator:
     def value(self, expression: m.TypedExpression | None, names: Names) -> Value:
         self.work += 1
         match expression:
+            case m.Constant(value=int(), cell_text=text) if text:
+                return UNKNOWN  # A template would get the usual text of this value.
             case m.Constant():
                 return expression.value
             case m.Reference():

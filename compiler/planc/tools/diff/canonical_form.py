@@ -119,6 +119,9 @@ class Canonicalizer:
     # --- expressions ----------------------------------------------------------------------------
 
     def constant(self, part: m.Constant, env: Env) -> Form:
+        if part.cell_text:
+            # The cells `3.1` and `3.10` are one number, but differ in a string.
+            return ("=", f"{part.type} {part.cell_text}", number(part.value))
         return ("=", part.type, number(part.value))
 
     def reference(self, part: m.Reference, env: Env) -> Form:

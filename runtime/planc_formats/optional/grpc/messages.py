@@ -101,7 +101,11 @@ def _to_well_known(message: Descriptor, value: Any) -> Any:
     result = _class_of(message)()
     if message.file.name == _WRAPPERS:
         result.value = element_writer(message.fields[0])(value)
-    elif message.full_name == _DURATION and type(value) in (int, float):
+    elif (
+        message.full_name == _DURATION
+        and isinstance(value, int | float)
+        and not isinstance(value, bool)
+    ):
         result.FromNanoseconds(round(value * 1e9))
     else:
         try:

@@ -13,7 +13,7 @@ from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.compound_expr import Text, deep_value, distinct_names
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.value_formatting import as_text
+from planc_runtime.plan.written_cells import inserted_text
 
 _FIRST_PLACEHOLDER = 0xF0000
 """Private-use characters replace values while a command is split into arguments."""
@@ -21,7 +21,7 @@ _FIRST_PLACEHOLDER = 0xF0000
 
 def render_template(thing: Any, scope: Scope) -> str:
     """Return a template with its values substituted."""
-    return as_text(value_of(thing, scope))
+    return inserted_text(thing, scope)
 
 
 def render_templates(things: Mapping[str, Any], scope: Scope) -> dict[str, str]:

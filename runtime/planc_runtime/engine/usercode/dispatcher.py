@@ -38,6 +38,7 @@ from planc_runtime.interfaces.backend import (
     InterruptsUserCode,
     RunsUserCodeInProcess,
 )
+from planc_runtime.interfaces.text_conversion import without_text
 from planc_runtime.plan.entities import Service
 from planc_runtime.plan.environment_variables import env
 from planc_runtime.plan.flows import Flow
@@ -171,7 +172,7 @@ class UserCode:
         folders = self.folders(folder)
         if not self._uses_processes:
             self._prepare_in_process()
-            return await call_function(reference, arguments, folders)
+            return await call_function(reference, list(map(without_text, arguments)), folders)
         python = await self._python(host)
         request_args = (reference, list(arguments), _path_strings(folders))
         try:

@@ -9,7 +9,6 @@ from itertools import product
 from math import prod
 
 from planc import model as m
-from planc.model.scenario_facts import row_details
 from planc.optional.hunt.plans.syntax_node_helpers import GENERATED, names_in
 from planc.syntax import nodes as n
 from planc.syntax.printer.generated_nodes import Unprintable, value_node
@@ -36,11 +35,24 @@ def _rows(table: n.Cases, model: m.Scenario) -> list[dict[str, n.Expr]]:
     if table.path is None:
         names = [name.id for name in table.columns]
         return [dict(zip(names, row, strict=True)) for row in table.rows]
+    assert model.cases is not None
     rows = []
-    for stored in filter(None, (row.stored for row in row_details(model))):
+    for cells, details in zip(model.cases.rows, model.cases.details, strict=True):
+        assert details.stored is not None
+        texts = {
+            _inserted(name): each.cell_text
+            for name, each in zip(model.cases.columns, cells, strict=True)
+            if isinstance(each, m.Constant) and each.cell_text
+        }
         with suppress(Unprintable):
-            rows.append({name: value_node(each) for name, each in json.loads(stored.json).items()})
+            values = json.loads(details.stored.json) | texts
+            rows.append({name: value_node(each) for name, each in values.items()})
     return rows
+
+
+def _inserted(name: str) -> str:
+    """Return the key of a value's text in a string, if that differs from the value's own."""
+    return f"{{{name}}}"
 
 
 def with_taken_values(scenario: n.Scenario, values: Mapping[str, n.Expr]) -> n.Scenario:
@@ -58,8 +70,12 @@ def with_values(scenario: n.Scenario, values: Mapping[str, n.Expr]) -> n.Scenari
         for node in walk(scenario)
         if isinstance(node, n.Let) or (isinstance(node, n.Setting) and node.word == "set")
     }
+    texts = (node for node in walk(scenario) if isinstance(node, n.Text))
+    in_strings = {part.span for each in texts for part in each.parts if isinstance(part, n.Name)}
 
     def value_of(node: n.Node) -> n.Node | None:
+        if isinstance(node, n.Name) and node.span in in_strings and _inserted(node.id) in values:
+            return values[_inserted(node.id)]
         if isinstance(node, n.Name) and node.span not in assigned:
             return values.get(node.id)
         return None
