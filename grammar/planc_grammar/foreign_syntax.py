@@ -20,6 +20,7 @@ class RewriteRule:
     inside: tuple[str, ...] | None
     code: str
     is_lexical: bool
+    rounds: int
 
     def fits(self, line: str, inside: str) -> bool:
         """Return whether the rule applies to this line in a block of kind `inside`."""
@@ -71,6 +72,7 @@ def load_rewrite_rules() -> tuple[RewriteRule, ...]:
             inside=tuple(row["inside"]) if "inside" in row else None,
             code=row.get("code", "PLC0156"),
             is_lexical=row.get("lexical", False),
+            rounds=row.get("rounds", 1),
         )
         for row in tomllib.loads(_read())["rule"]
     )

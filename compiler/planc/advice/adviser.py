@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from itertools import groupby, islice
@@ -45,6 +46,8 @@ _SYNTAX = "PLC01"
 _UNKNOWN_NAME = "PLC0201"
 _PARSER_STOPPED = ("PLC0152", "PLC0154")
 _MISSING_UNIT = "PLC0301"
+_REQUEST = re.compile(r"\bcall +[\w.]+\(|\bhttp +[A-Z]+ +\"")
+"""A line with a request is no guess at a fault or a measure, which are the only ranked forms."""
 
 
 def advise(
@@ -127,7 +130,7 @@ class _FileAdviser:
     ) -> tuple[list[Diagnostic], _Repair | None]:
         self.trials.require_budget()
         is_statement = "expect" in line_keywords(inside) and len(line.text) <= MAX_LINE_LENGTH
-        is_guess = is_statement and any(map(_shows_a_guess, own))
+        is_guess = is_statement and any(map(_shows_a_guess, own)) and not _REQUEST.search(line.text)
         ranked = rank(line.text, names_at(line, self.symbols), inside) if is_guess else []
         self.obstacles.clear()
         given = self._given(line, own, ranked)

@@ -6,6 +6,8 @@ from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.comparison_type_checks import report_nothing
 from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.name_hints import write_instead
+from planc.analysis.name_resolution import report_operation
 from planc.analysis.operator_type_rules import check_pattern, is_default
 from planc.analysis.port_checks import check_published_port
 from planc.analysis.resolver_base import ResolverBase
@@ -27,6 +29,16 @@ _REQUIRED_ROLES = {
 }
 _FUNCTIONS_ALLOWING_BY = ("leaders", "followers", "leader")
 _FUNCTIONS_WITH_PORT = ("endpoint", "url")
+_OTHER_NAMES = {"length": "count", "size": "count", "unique": "distinct", "uuid": "unique_number"}
+"""The functions of other languages, each with its name here."""
+_OTHER_FORMS = {
+    "abs": "test a distance with a spread, as in `x in 3 +/- 2`",
+    "now": "a result has its `latency`, and `eventually within 5s` sets a deadline",
+    "random": "`unique_number()` gives a new number, and `wait 1s..3s` waits for a random time",
+    "requests": "the requests of a mock are a field, as in `count(billing.requests)`",
+    "startswith": 'match the start of a string, as in `name matches "^abc"`',
+    "endswith": 'match the end of a string, as in `name matches "abc$"`',
+}
 
 
 class FunctionResolver:
@@ -88,7 +100,18 @@ class FunctionResolver:
         if symbol is not None and symbol.kind == "fault":
             self.resolver.names.reference(symbol, node.span)
             return
+        if isinstance(function, n.Attribute) and report_operation(self.problems, function, scope):
+            return
         word = function.id if isinstance(function, n.Name) else function.name
+        if isinstance(function, n.Name) and word in _OTHER_NAMES:
+            hint, message = (
+                write_instead(function.span, _OTHER_NAMES[word]),
+                f"there is no function `{word}`",
+            )
+            self.problems.report(
+                "unknown-function", function.span, message, help=hint.help, fix=hint.fix
+            )
+            return
         self.problems.unknown(
             "unknown-function",
             function.span,
@@ -100,6 +123,8 @@ class FunctionResolver:
 
     def alternative(self, word: str) -> str:
         """Suggest an alternative to an unknown function, which may be the name of a role."""
+        if word in _OTHER_FORMS:
+            return _OTHER_FORMS[word]
         role = word.removesuffix("s")
         if role in self.resolver.names.roles():
             return (

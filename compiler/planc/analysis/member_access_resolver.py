@@ -6,11 +6,13 @@ from itertools import chain
 
 from planc import model as m
 from planc.analysis.builtin_function_resolver import check_status
+from planc.analysis.name_hints import write_instead
 from planc.analysis.name_resolution import is_another_node, name_span, resolve_qualified
 from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scope import Scope
 from planc.analysis.type_compatibility import describe_type
 from planc.syntax import nodes as n
+from planc.syntax.traversal import written_name
 from planc_vocabulary.scenario_facts import VALUE_FIELD
 from planc_vocabulary.spellings import PREFERRED, Place
 
@@ -21,6 +23,13 @@ NODE_FIELDS = (
 HTTP_STATUS = frozenset(chain(*PREFERRED[Place.RESPONSE_FIELD].items()))
 """The names of the status of an HTTP response."""
 MOCK_FIELDS = ("url", "requests")
+_FORMS_FOR_FIELDS = {
+    ("node", "ready"): "ready({})",
+    ("node", "url"): "url({})",
+    ("node", "metrics"): 'metric({}, "NAME")',
+    ("mock", "calls"): "count({}.requests)",
+    ("mock", "count"): "count({}.requests)",
+}
 WITH_FIELDS = ("any", "record", "list")
 RESULT_FIELDS = ("outcome", "error", "latency", "status", "headers", "text", "json")
 """The fields of a call's result that exist even if the operation returns nothing."""
@@ -61,7 +70,21 @@ def attribute(resolver: ResolverBase, node: n.Attribute, scope: Scope) -> m.Expr
                 "unknown-field", name_span(node), message, node.name, local.fields
             )
             return resolver.placeholder(node.span)
+    if isinstance(owner, n.Attribute) and owner.name == "metrics":
+        inner = resolver.analyse(owner.value, scope)
+        if inner.type in ("nodes", "cluster"):
+            _report_metrics(resolver, node, owner)
+            return resolver.placeholder(node.span)
+        return _resolve_field(resolver, node, _resolve_field(resolver, owner, inner))
     return _resolve_field(resolver, node, resolver.analyse(owner, scope))
+
+
+def _report_metrics(resolver: ResolverBase, node: n.Attribute, metrics: n.Attribute) -> None:
+    nodes = written_name(metrics.value)
+    hint = write_instead(node.span, f'metric({nodes or "NODE"}, "{node.name}")')
+    message = "a node has no field `metrics`"
+    fix = hint.fix if nodes else ()
+    resolver.problems.report("unknown-field", name_span(metrics), message, help=hint.help, fix=fix)
 
 
 def _resolve_field(resolver: ResolverBase, node: n.Attribute, owner: m.Expression) -> m.Expression:
@@ -114,12 +137,13 @@ def _check_field_exists(
     resolver: ResolverBase, node: n.Attribute, what: str, fields: tuple[str, ...]
 ) -> None:
     if node.name not in fields:
-        help = "write `ready(NODE)`" if (what, node.name) == ("node", "ready") else ""
+        form = _FORMS_FOR_FIELDS.get((what, node.name))
+        help = f"write `{form.format(written_name(node.value) or what.upper())}`" if form else ""
         resolver.problems.unknown(
             "unknown-field",
             name_span(node),
             f"a {what} has no field `{node.name}`",
             node.name,
-            fields,
+            () if form else fields,
             help,
         )

@@ -8,9 +8,11 @@ from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.diagnostic_sink import MAX_DIAGNOSTICS, DiagnosticSink
 from planc.analysis.expression_checks import ExpressionChecks
+from planc.analysis.name_hints import Hint, hint_for_declaration, hint_for_value
+from planc.analysis.project_loader import Project
 from planc.analysis.scope import Scope
 from planc.analysis.symbol_tables import OWN_NODES_HELP, STAND_INS, FileSymbols, Symbol
-from planc.diagnostics import Edit
+from planc.diagnostics import Edit, nearest
 from planc.model.changes import has_choice, reads_system
 from planc.source.span import Span
 from planc.syntax import nodes as n
@@ -19,6 +21,8 @@ from planc_vocabulary.limits import CONSTANT_SIZE
 from planc_vocabulary.measures import MEASURES
 
 _NODE_NAME = re.compile(r"n[1-9]\d*")
+_MAX_LIBRARY_SEARCHES = 100
+"""The number of diagnostics after which no files are read for a hint."""
 _MEASURE_NAMES = [word.name for word in MEASURES.values() if word.name.isidentifier()]
 """Measure keywords, which are suggested for a misspelling such as `expect availabilty >= 99%`."""
 
@@ -27,11 +31,16 @@ class NameResolver:
     """Resolves names. `registry` holds the declarations of all files by key."""
 
     def __init__(
-        self, resolver: ExpressionChecks, problems: DiagnosticSink, registry: dict[str, Symbol]
+        self,
+        resolver: ExpressionChecks,
+        problems: DiagnosticSink,
+        registry: dict[str, Symbol],
+        project: Project | None,
     ) -> None:
         self.resolver = resolver
         self.problems = problems
         self.registry = registry
+        self.project = project
         self.unsure: set[str] = set()
         """The name prefixes (`n` or a label) of node groups whose count is unknown."""
         self.sizes: dict[str, int] = {}
@@ -96,6 +105,9 @@ class NameResolver:
             return
         if _report_host_name(self.problems, "unknown-name", node, message, scope.file):
             return
+        if hint := hint_for_value(node, scope) or self.library_hint(node, scope, scope.known()):
+            self.problems.report("unknown-name", node.span, message, help=hint.help, fix=hint.fix)
+            return
         self.problems.unknown(
             "unknown-name",
             node.span,
@@ -107,10 +119,16 @@ class NameResolver:
                 if not (scope.owners(each) and is_another_node(node.id, each))
             ),
             also=_MEASURE_NAMES,
-            help="a bare node name is available only in scenarios that use its cluster"
+            help="no cluster of this file has such a node; `nodes 3 of SERVICE` names n1 to n3"
             if _NODE_NAME.fullmatch(node.id)
             else "",
         )
+
+    def library_hint(self, node: n.Name, scope: Scope, known: list[str]) -> Hint | None:
+        """Return the missing `use` line or alias, unless the name is more likely misspelt."""
+        if self.problems.total > _MAX_LIBRARY_SEARCHES or nearest(node.id, known) is not None:
+            return hint_for_declaration(node, scope.file, None)
+        return hint_for_declaration(node, scope.file, self.project)
 
     def clusters_with(self, name: str, scope: Scope) -> list[str]:
         """Return the keys of the file's clusters that have a node with this name."""
@@ -224,6 +242,8 @@ class NameResolver:
 
     def symbol(self, node: n.Name | n.Attribute, scope: Scope, kind: str) -> Symbol | None:
         if isinstance(node, n.Attribute):
+            if kind == "fault" and report_operation(self.problems, node, scope):
+                return None
             return resolve_qualified(self.problems, node, scope, kind)
         symbol = scope.file.find(node.id, kind)
         if symbol is None and not scope.file.incomplete and not scope.is_incomplete():
@@ -232,6 +252,10 @@ class NameResolver:
             if kind == "cluster" and _report_host_name(
                 self.problems, "unknown-cluster", node, message, scope.file
             ):
+                return None
+            if hint := self.library_hint(node, scope, known):
+                code = f"unknown-{kind}"
+                self.problems.report(code, node.span, message, help=hint.help, fix=hint.fix)
                 return None
             self.problems.unknown(
                 f"unknown-{kind}",
@@ -343,6 +367,28 @@ def _report_host_name(
         help = f"`{node.id}` is a host name of a Compose service, which a plan calls `{service}`"
         problems.report(code, node.span, message, help=help, fix=(Edit(node.span, service),))
     return service is not None
+
+
+def report_operation(problems: DiagnosticSink, node: n.Attribute, scope: Scope) -> bool:
+    """Report `kv.read(...)` without `call`, and return whether it was that."""
+    client = written_name(node.value)
+    if client in scope.file.aliases or scope.file.exactly(client, "client") is None:
+        return False
+    operation = written_name(node)
+    lines = (line for each in scope.chain() for line in each.statements)
+    values = (each.value if isinstance(each, n.Let | n.Assign) else each for each in lines)
+    is_whole = any(
+        isinstance(each, n.Call | n.FaultCall) and each.span.start == node.span.start
+        for each in values
+    )
+    problems.report(
+        "unknown-function",
+        node.span,
+        f"`{operation}` is an operation, which needs `call`",
+        help=f"write `call {operation}(...)`, as a statement or after `let NAME =`",
+        fix=(Edit(node.span, f"call {operation}"),) if is_whole else (),
+    )
+    return True
 
 
 def resolve_qualified(

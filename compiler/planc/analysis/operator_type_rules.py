@@ -114,6 +114,8 @@ def _logic(resolver: ResolverBase, node: n.Binary, scope: Scope) -> m.Expression
 def _comparison(
     resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> m.Expression:
+    if any(isinstance(each, m.Constant) and each.type == "any" for each in (left, right)):
+        return resolver.placeholder(node.span)  # Folding would hide that a side was invalid.
     if not _comparable(node.op, left.type, right.type):
         _report_not_comparable(resolver, node, left, right)
         return resolver.placeholder(node.span)

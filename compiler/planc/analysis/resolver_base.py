@@ -23,4 +23,4 @@ class ResolverBase(ExpressionChecks):
     ) -> None:
         super().__init__(problems)
         self.modules = modules
-        self.names = NameResolver(self, problems, registry)
+        self.names = NameResolver(self, problems, registry, modules.project if modules else None)

@@ -233,7 +233,7 @@ def _lowercase_keyword(line: str, inside: str) -> tuple[str, _Reason | None]:
 def _apply_rule(rule: RewriteRule, current: str) -> tuple[str, _Reason | None]:
     """Apply a rewrite rule. Return the new line, and the reason if the line changed."""
     reason = None
-    for pattern, replacement in rule.pairs:
+    for pattern, replacement in rule.pairs * rule.rounds:
         found = pattern.search(current)
         changed = pattern.sub(replacement, current)
         if found is None or changed.split() == current.split():

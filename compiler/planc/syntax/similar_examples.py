@@ -9,7 +9,7 @@ from itertools import takewhile
 from planc_grammar.reference import read_pages
 
 _WORD = re.compile(r"\w+|[^\w\s]")
-_TIMELINE_PREFIX = re.compile(r"(?:at (?!least|most)\S+|weight \d+) +(?=[a-z])")
+_TIMELINE_PREFIX = re.compile(r"\b(?:at (?!least|most)\S+|weight \d+) +(?=[a-z])")
 _MAX_EXAMPLES = 2
 _SUBJECT = re.compile(r"\b(?!(?:expect|most|least|than|with|within|every|each|during)\b)[a-z]{4,}")
 

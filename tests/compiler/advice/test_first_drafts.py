@@ -1,0 +1,140 @@
+"""The message about a newcomer's line leads to the fix, and a fix that it offers compiles."""
+
+import pytest
+
+from planc.diagnostics import Severity
+from planc.lint.fixes import apply
+from planc.pipeline import check
+
+PLAN = """plan "x"
+use "other.plan" as other
+service app {
+  command "app {param.lifetime}"
+  ports   http 8000
+  param   lifetime = 60
+  # service
+}
+cluster web {
+  nodes 2 of app
+  # cluster
+}
+mock billing {
+  POST "/charge" -> 200
+  # mock
+}
+client shop over http on port http {
+  show(id) GET "/items/{id}" returns json
+  drop(id) DELETE "/items/{id}"
+  visit(v) flow {
+    call show(v)
+    # flow
+  }
+  # client
+}
+workload load on web {
+  client shop
+  # workload
+}
+scenario "s" {
+  let found = call shop.show(1)
+  # scenario
+}
+"""
+LIBRARIES = {
+    "other.plan": 'library "other"\nlet patience = 5s\n',
+    "unused.plan": 'library "unused"\nsteps warm_up { wait 1s }\n',
+}
+FIXES = """
+scenario: expect n1.metrics.requests_total > 0 => expect metric(n1, "requests_total") > 0
+scenario: expect all(x.name == "red" for x in found) => expect all(found.name == "red")
+scenario: expect any([n.running for n in nodes(web)]) => expect any(nodes(web).running)
+scenario: expect len([x for x in found if x.id > 1]) == 1 => expect count(found.id > 1) == 1
+scenario: expect [x.id for x in found] == [1] => expect found.id == [1]
+scenario: expect length(found) == 1 => expect count(found) == 1
+scenario: expect found is empty => expect count(found) == 0
+scenario: expect found.name starts with "a" => expect found.name matches "^a"
+scenario: expect found.id between 1 and 3 => expect found.id in 1..3
+scenario: expect found.id == 1, "it is the first" => expect found.id == 1 # it is the first
+scenario: expect found.headers.Retry-After == "1" => expect found.headers["Retry-After"] == "1"
+scenario: expect call shop.show(1) succeeds => expect call shop.show(1)
+scenario: expect call shop.show(1) fails with 404 => expect call shop.show(1) has code == 404
+scenario: expect call shop.show(1) == 3 => expect call shop.show(1) has value == 3
+scenario: expect call shop.show(1) has body.id == 1 => expect call shop.show(1) has json.id == 1
+scenario: expect call shop.show(1) fails on n1 => expect call shop.show(1) on n1 fails
+scenario: expect not call shop.show(1) => expect call shop.show(1) fails
+scenario: expect shop.show(1) has code == 404 => expect call shop.show(1) has code == 404
+scenario: shop.drop(1) => call shop.drop(1)
+scenario: let r = shop.show(1) => let r = call shop.show(1)
+scenario: call shop.show(id: 1) => call shop.show(1)
+scenario: call shop.show(1) until code == 200 within 5s => within 5s call shop.show(1) has code
+scenario: eventually within 5s { expect n1.running } => eventually within 5s n1.running
+scenario: http GET "/me" on n1 => http GET "{url(n1)}/me"
+scenario: http GET "http://a/" headers { A: found.id, B: "c" } => header A "{found.id}" header B "c"
+scenario: repeat 5 times call shop.drop(1) => repeat 5 times { call shop.drop(1) }
+scenario: wait patience => wait other.patience
+scenario: warm_up() => use "unused.plan"
+scenario: steps "a" { let t = 1 }; steps "b" { call shop.drop(t) } => let t = none; steps "a" { set
+service: env TTL = "{lifetime}" => env TTL = "{param.lifetime}"
+service: env PORT = "{http}" => env PORT = "{port.http}"
+service: env URL = billing.url => env URL = "{billing.url}"
+service: env WORKERS = 3 => env WORKERS = "3"
+cluster: depends on postgres_nodes => use "planc/postgres"
+client: headers { A: "b", "X-Y": "z" } => header A "b"; header "X-Y" "z"
+client: me(t) GET "/me" returns json header A "{t}" => me(t) GET "/me" header A "{t}" returns json
+flow: eventually within 5s call show(v) has value.id == v => call show(v) until value.id == v within
+workload: mix show => mix show 100%
+workload: mix shop.show 100% => mix show 100%
+mock: GET "/a" returns 200 { a: 1 } => GET "/a" -> 200 json { a: 1 }
+mock: GET "/a" -> 503, 503, 200 delay 1s => GET "/a" -> 503 then 503 then 200 after 1s
+"""
+HELPS = """
+scenario: expect call shop.show(1) has name == "a" => write `value.name`
+scenario: expect call shop.drop(1) has value == 1 => only an operation with `returns`
+scenario: expect shop.show(1).id == 1 => after `let NAME =`
+scenario: expect all(x.a > 0 for x in found if x.b == 1) => `all(found.name == "red")`
+scenario: expect all(1 == 1) => name a list
+scenario: expect n1.metrics["a"] > 1 => `metric(n1, "NAME")`
+scenario: call show(1) => `call CLIENT.show(...)`
+workload: mix show("noisy") 100% => `noisy() flow {
+flow: expect call show(v) has v == 1 => use one of its fields
+client: headers {; A: "b"; } => `header Authorization
+"""
+
+
+def rows(table):
+    lines = (each.replace("; ", "\n  ").split(": ", 1) for each in table.strip().splitlines())
+    return [(place, *rest.split(" => ")) for place, rest in lines]
+
+
+def diagnose(text, folder):
+    for name, content in {**LIBRARIES, "a.plan": text}.items():
+        (folder / name).write_text(content)
+    return list(check([folder / "a.plan"], root=folder, cache=False).diagnostics)
+
+
+@pytest.mark.parametrize(("place", "line", "corrected"), rows(FIXES))
+def test_the_fix_is_the_corrected_line(place, line, corrected, tmp_path):
+    text = PLAN.replace(f"# {place}", line)
+
+    (error,) = diagnose(text, tmp_path)
+    fixed = apply(text, error.fix)
+
+    assert corrected in fixed, error.help
+    assert [each for each in diagnose(fixed, tmp_path) if each.severity is Severity.ERROR] == []
+
+
+@pytest.mark.parametrize(("place", "line", "words"), rows(HELPS))
+def test_the_help_names_what_was_meant(place, line, words, tmp_path):
+    (error,) = diagnose(PLAN.replace(f"# {place}", line), tmp_path)
+
+    assert words in error.help
+
+
+def test_a_node_needs_its_cluster_only_if_another_cluster_has_its_name(tmp_path):
+    clusters = "cluster a { nodes 2 of app as w }\ncluster b { nodes 2 of app as %s }\n"
+    text = PLAN.replace("# scenario", "crash w1") + clusters
+
+    (error,) = diagnose(text % "w", tmp_path)
+
+    assert error.help == "qualify it with a cluster: `a.w1`"
+    assert diagnose(text % "v", tmp_path) == []
