@@ -15,6 +15,7 @@ from planc_vocabulary.final_read_properties import (
     NEED_FINAL_READS,
     NEED_FINAL_READS_OF_EACH_NODE,
 )
+from planc_vocabulary.phrases import plural
 from planc_vocabulary.scenario_facts import Facts, Feature
 from planc_vocabulary.scenario_runs import Run, has_sides, runs_for
 from planc_vocabulary.windowed_properties import SESSION_PROPERTIES
@@ -185,4 +186,4 @@ def additions_for(facts: Facts, setup: Setup) -> tuple[Addition, ...]:
 def describe_added(counts: Mapping[Added, int], *, routine: bool) -> str:
     """Return a line such as "12 final reads, 1 probe write"."""
     kinds = (each.kind for each in ADDITIONS if routine or not each.is_routine)
-    return ", ".join(f"{n:,} {kind}{'s' * (n != 1)}" for kind in kinds if (n := counts.get(kind)))
+    return ", ".join(plural(n, kind) for kind in kinds if (n := counts.get(kind)))

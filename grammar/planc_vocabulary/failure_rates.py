@@ -11,6 +11,8 @@ import re
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from planc_vocabulary.phrases import plural
+
 UNCONFIRMED = "hunt-unconfirmed"
 """The tag of a finding that no replay has shown to fail. Its pass is inconclusive."""
 _TAG = re.compile(r"failed-([1-9][0-9]?)-of-([1-9][0-9]?)")
@@ -34,7 +36,7 @@ class FailureRate(NamedTuple):
         return math.ceil(math.log(_ACCEPTED_LUCK) / math.log(chance_to_pass))
 
     def __str__(self) -> str:
-        return f"{self.failures} of {self.runs} run{'s' * (self.runs != 1)}"
+        return f"{self.failures} of {plural(self.runs, 'run')}"
 
 
 def rate_in(tags: Iterable[str]) -> FailureRate | None:

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Set
 from fnmatch import fnmatchcase
 
 from planc_host.source_snapshot import ABSENT, EMPTY, SourceSnapshot
+from planc_vocabulary.phrases import first_few
 from planc_vocabulary.source_languages import language_of
 
 LOCK_FILES = ("*.lock", "*-lock.json", "*-lock.yaml", "*.lockfile", "go.sum", "go.work.sum")
@@ -66,6 +67,4 @@ def matches(name: str, patterns: tuple[str, ...]) -> bool:
 
 
 def listed(names: list[str]) -> str:
-    names = list(dict.fromkeys(names))
-    more = f" and {len(names) - _MAX_LISTED} more" if len(names) > _MAX_LISTED else ""
-    return ", ".join(names[:_MAX_LISTED]) + more
+    return first_few(dict.fromkeys(names), _MAX_LISTED)

@@ -12,6 +12,7 @@ from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc_vocabulary.phrases import plural
 from planc_vocabulary.server_addresses import parse_address
 
 POD_KINDS = ("statefulset", "deployment", "selector")
@@ -74,7 +75,7 @@ def _check_shape(cluster: m.Cluster, body: SettingsBlock) -> None:
         fix = "nodes" if body.every(n.Nodes) else "replicas"
         report(
             line.span if line else cluster.span,
-            f"{name} has {count} node{'s' * (count != 1)}, but {len(addresses)} "
+            f"{name} has {plural(count, 'node')}, but {len(addresses)} "
             f"address{'es' * (len(addresses) != 1)}",
             f"list one address for each node, or write `{fix} {len(addresses)}`",
         )

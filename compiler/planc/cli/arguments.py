@@ -14,6 +14,7 @@ from planc.exit_status import CANNOT_RUN, CLEAN
 from planc_host.platform_support import BACKENDS
 from planc_host.system_calls.paths import absolute_path
 from planc_vocabulary.limits import STRETCH, Limit
+from planc_vocabulary.phrases import noun_for
 
 OUTPUT_FORMATS = ("full", "concise", "json", "github", "gitlab", "sarif")
 DOCUMENT_FORMATS = ("json", "gitlab", "sarif")
@@ -35,7 +36,7 @@ class Parser(argparse.ArgumentParser):
     ) -> None:
         """`statuses` explains the exit statuses other than CANNOT_RUN, which is always listed."""
         table = {CLEAN: "success", CANNOT_RUN: "the command could not run", **(statuses or {})}
-        lines = [f"example{'s' * (len(examples) > 1)}:", *(f"  {each}" for each in examples), ""]
+        lines = [f"{noun_for(len(examples), 'example')}:", *(f"  {each}" for each in examples), ""]
         lines = lines if examples else []
         lines += ["exit status:", *(f"  {n}  {text}" for n, text in sorted(table.items()))]
         super().__init__(

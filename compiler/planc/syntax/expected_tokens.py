@@ -8,6 +8,7 @@ from functools import cache
 from planc.syntax.lalr import expected_after
 from planc.syntax.lexer import LITERALS
 from planc_grammar.terminal_sets import SOFT_NAMES, kinds
+from planc_vocabulary.phrases import join_words
 
 _VALUE = frozenset({"NUMBER", "QUANTITY", "TEXT", "LPAR", "LSQB", "TRUE"})
 _STATEMENT = frozenset({"EXPECT", "CRASH", "RUN"})
@@ -127,4 +128,4 @@ def describe(terminals: frozenset[str]) -> str:
         return "the end of the expression"
     if len(parts) > _MAX_LISTED:
         return ""
-    return parts[0] if len(parts) == 1 else f"{', '.join(parts[:-1])} or {parts[-1]}"
+    return join_words(parts, "or")

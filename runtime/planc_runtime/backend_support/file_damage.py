@@ -19,6 +19,7 @@ from planc_host.output_folders import JOURNALS
 from planc_runtime.atomic_files import editing_copy
 from planc_runtime.interfaces.backend import Damage
 from planc_runtime.interfaces.fault_evidence import Effect, Evidence, installed, skipped
+from planc_vocabulary.phrases import first_few
 
 _MAX_LISTED = 4
 
@@ -187,9 +188,8 @@ def damage(
 def damage_evidence(node: str, pattern: str, changes: list[SizeChange]) -> Evidence:
     if not changes:
         return skipped(f"no file matches {pattern!r} in the data directory of {node}")
-    shown = "; ".join(map(str, changes[:_MAX_LISTED]))
-    more = f"; and {len(changes) - _MAX_LISTED} more" if len(changes) > _MAX_LISTED else ""
-    description = f"{len(changes)} files of {node}, read back: {shown}{more}"
+    shown = first_few(map(str, changes), _MAX_LISTED, separator="; ", last="; and ")
+    description = f"{len(changes)} files of {node}, read back: {shown}"
     evidence = installed(description, files=[list(change) for change in changes])
     if any(each.after != each.before for each in changes):
         return evidence

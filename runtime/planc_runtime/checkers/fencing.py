@@ -15,11 +15,12 @@ from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.linearizable.container_models import number
 from planc_runtime.checkers.mutual_exclusion import ACQUIRE
-from planc_runtime.checkers.operation_formatting import describe, plural, value_text
+from planc_runtime.checkers.operation_formatting import describe, value_text
 from planc_runtime.checkers.realtime_order import completion, invocation, was_refused
 from planc_runtime.checkers.verdicts import inconclusive, passed, vacuous, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 from planc_vocabulary.operation_verbs import names_of
+from planc_vocabulary.phrases import plural
 
 GUARDED = names_of("write", "append", "add")
 _EXPECTATION = "fenced"

@@ -13,11 +13,12 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.checkers.operation_formatting import plural, seconds
+from planc_runtime.checkers.operation_formatting import seconds
 from planc_runtime.history.log_timestamps import LogSizes
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals
 from planc_runtime.interfaces.exchange import EXAMPLES
+from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import PERIOD
 
 WINDOW_MARGIN = 1.0

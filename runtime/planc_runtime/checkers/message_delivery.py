@@ -14,11 +14,12 @@ from planc_runtime.checkers.message_history_extraction import (
     channels,
     delivered_messages,
 )
-from planc_runtime.checkers.operation_formatting import describe, plural, value_text
+from planc_runtime.checkers.operation_formatting import describe, value_text
 from planc_runtime.checkers.realtime_order import invocation, precedes
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 from planc_runtime.history.operation import READS
+from planc_vocabulary.phrases import plural
 
 Anomaly = tuple[str, list[Operation]]
 """A description of a delivery anomaly, and the operations that show it."""

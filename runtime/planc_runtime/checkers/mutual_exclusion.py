@@ -18,11 +18,12 @@ from typing import Any
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.linearizable.container_models import number
-from planc_runtime.checkers.operation_formatting import plural, value_text
+from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.checkers.realtime_order import NEVER, Moment, completion, invocation
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 from planc_vocabulary.operation_verbs import names_of
+from planc_vocabulary.phrases import plural
 
 ACQUIRE = names_of("acquire")
 RELEASE = names_of("release")

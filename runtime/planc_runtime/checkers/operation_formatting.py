@@ -9,6 +9,8 @@ from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.text_conversion import printable
 from planc_vocabulary.operation_verbs import canonical_verb, names_of
+from planc_vocabulary.phrases import first_few
+from planc_vocabulary.phrases import plural as plural
 
 _LONGEST_VALUE = 60
 _LONGEST_LIST = 4
@@ -41,8 +43,7 @@ def value_text(value: Any) -> str:
 def list_some(elements: Iterable[Any]) -> str:
     """List the first few elements and count the rest."""
     names = sorted(map(value_text, elements), key=lambda name: (len(name), name))
-    more = f" and {len(names) - _MAX_LISTED:,} more" if len(names) > _MAX_LISTED else ""
-    return ", ".join(names[:_MAX_LISTED]) + more
+    return first_few(names, _MAX_LISTED)
 
 
 def format_value(value: Any) -> str:
@@ -181,7 +182,3 @@ def describe_all(operations: Iterable[Operation]) -> list[str]:
     unique = {operation.index: operation for operation in operations}
     ordered = sorted(unique.values(), key=lambda o: (o.invoked, o.index))
     return [describe(operation) for operation in ordered]
-
-
-def plural(count: int, noun: str) -> str:
-    return f"{count:,} {noun}" if count == 1 else f"{count:,} {noun}s"

@@ -12,9 +12,10 @@ from collections.abc import Sequence
 from difflib import get_close_matches
 
 from planc_runtime.checkers.log_patterns import Line, Log, lines_of
-from planc_runtime.checkers.operation_formatting import plural, seconds
+from planc_runtime.checkers.operation_formatting import seconds
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals
+from planc_vocabulary.phrases import plural
 
 WORD = "reached"
 _REACHED_LINE = re.compile(r"\b" + WORD + r""":? (\\?["'`])(.+?)\1""")

@@ -12,9 +12,10 @@ from typing import Any
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.counterexample import against_first
-from planc_runtime.checkers.operation_formatting import list_some, plural, value_text
+from planc_runtime.checkers.operation_formatting import list_some, value_text
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
+from planc_vocabulary.phrases import plural
 
 
 def replicas_equal(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:

@@ -23,10 +23,10 @@ from planc_runtime.checkers.linearizable.vacuous_history_detection import (
     vacuity_reason,
     without_initial_state_reads,
 )
-from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.realtime_order import NEVER
 from planc_runtime.checkers.verdicts import UNTESTED, inconclusive, passed, vacuous, violated
 from planc_runtime.history import History, Operation, Result, Verdict
+from planc_vocabulary.phrases import plural
 
 _WANTED = "sequential"
 _TRIAL_STATES = 20_000

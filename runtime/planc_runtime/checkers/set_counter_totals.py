@@ -16,11 +16,12 @@ from planc_runtime.checkers.counter_bounds import COUNTS, CounterBounds
 from planc_runtime.checkers.counterexample import against_first
 from planc_runtime.checkers.final_read_deduplication import without_repeated
 from planc_runtime.checkers.linearizable.container_models import elements, number, repeated
-from planc_runtime.checkers.operation_formatting import describe, plural, value_text
+from planc_runtime.checkers.operation_formatting import describe, value_text
 from planc_runtime.checkers.realtime_order import invocation, precedes
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 from planc_runtime.history.operation import READS
+from planc_vocabulary.phrases import plural
 
 _ADDS = frozenset({"add", "append"})
 _MAX_LISTED = 5

@@ -16,7 +16,7 @@ from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.counterexample import against_first
 from planc_runtime.checkers.message_delivery import order_per_sender
 from planc_runtime.checkers.message_history_extraction import PUTS, TAKES, Channel
-from planc_runtime.checkers.operation_formatting import describe, plural, seconds, value_text
+from planc_runtime.checkers.operation_formatting import describe, seconds, value_text
 from planc_runtime.checkers.subscriptions import (
     REGISTRATION,
     Subscription,
@@ -28,6 +28,7 @@ from planc_runtime.checkers.watches import watch_ordered
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from planc_runtime.history.operation_kinds import checked_operations, is_stream_event, verb_of
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import ResultKind
 
 _WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)

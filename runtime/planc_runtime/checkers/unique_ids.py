@@ -7,10 +7,11 @@ from typing import Any
 
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.operation_formatting import plural, value_text
+from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 from planc_vocabulary.operation_verbs import names_of
+from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import DUPLICATED
 
 _READS = names_of("read") | {"final_read"}

@@ -20,11 +20,12 @@ from typing import Any, NamedTuple
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.linearizable.container_models import number
-from planc_runtime.checkers.operation_formatting import plural, value_text
+from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.checkers.realtime_order import changed_nothing, completion, invocation, precedes
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 from planc_vocabulary.operation_verbs import names_of
+from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import DUPLICATED
 
 _WATCHES = names_of("watch")

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from planc_runtime.code_coverage.declared_services import count_services, read_sources
 from planc_runtime.code_coverage.source_tree import BUILD_FILES, SourceTree
 from planc_runtime.results.scenario_coverage import FileCoverage, Omission, OmissionKind
+from planc_vocabulary.phrases import first_few
 from planc_vocabulary.source_languages import Language
 
 _PROGRAM_MARKERS = (BUILD_FILES | {"go.mod", "Dockerfile"}) - {"CMakeLists.txt", "Makefile"}
@@ -73,9 +74,9 @@ class Ownership:
             ("leaves out", found.doubtful - found.paths),
         ):
             if paths:
-                more = f" and {len(paths) - 1:,} more" if len(paths) > 1 else ""
                 texts.append(
-                    f"the plan's report {verb} {min(paths)}{more}, whose service is unknown; name "
+                    f"the plan's report {verb} {first_few(sorted(paths), 1)}, "
+                    "whose service is unknown; name "
                     f"its folders in planc.yaml, as in `sources: {{{service}: [FOLDER]}}`"
                 )
         return (Omission(kind=OmissionKind.UNASSIGNED, node=plan, text=each) for each in texts)

@@ -5,8 +5,8 @@ workload.
 from __future__ import annotations
 
 from planc_runtime.checkers.error_summary import most_common_error
-from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.history import History, Operation, Outcome
+from planc_vocabulary.phrases import plural
 
 
 def reason_of(history: History, no_position: str) -> str:

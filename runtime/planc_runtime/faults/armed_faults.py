@@ -30,6 +30,7 @@ from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.scope import Missing
 from planc_vocabulary.faults import CRASHES, DOWN_KINDS, FAULTS, HOOKS
 from planc_vocabulary.io_steps import AT_STEP
+from planc_vocabulary.phrases import first_few, plural
 
 if TYPE_CHECKING:
     from planc_runtime.faults.trigger_fallback import TriggerFallback
@@ -250,12 +251,9 @@ def _never_came(armed: ArmedFault) -> str:
     # The steps with the same verb are the likeliest candidates for a correction.
     verb = armed.fault.trigger and armed.fault.trigger.verb
     patterns = sorted(seen, key=lambda each: each.verb is not verb)
-    listed = [
-        f"{_as_in_plan(each)} ({seen[each]} time{'s' * (seen[each] != 1)})"
-        for each in patterns[:_MAX_LISTED]
-    ]
-    more = f", and {len(patterns) - _MAX_LISTED} more" if len(patterns) > _MAX_LISTED else ""
-    return f"the step never came; these steps did: {', '.join(listed)}{more}"
+    listed = [f"{_as_in_plan(each)} ({plural(seen[each], 'time')})" for each in patterns]
+    steps = first_few(listed, _MAX_LISTED, last=", and ")
+    return f"the step never came; these steps did: {steps}"
 
 
 def _as_in_plan(pattern: StepPattern) -> StepPattern:

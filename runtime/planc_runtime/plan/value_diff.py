@@ -17,6 +17,7 @@ from planc_runtime.plan.expr import Binary, Expr, Field, Var, describe, value_of
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.value_formatting import show
+from planc_vocabulary.phrases import first_few
 
 _SHORT = 60
 """Length in characters up to which a value is shown whole instead of as a difference."""
@@ -154,8 +155,7 @@ def _extra_elements(values: Any, others: Any) -> str:
             left[key] -= 1
         else:
             found.append(("another " if key in left else "", value))
-    more = f" and {len(found) - _MAX_LISTED:,} more" if len(found) > _MAX_LISTED else ""
-    return ", ".join(label + _brief(show(value)) for label, value in found[:_MAX_LISTED]) + more
+    return first_few((label + _brief(show(value)) for label, value in found), _MAX_LISTED)
 
 
 def _frozen(value: Any) -> Hashable:

@@ -23,6 +23,7 @@ from planc_runtime.interfaces.unit_formatting import show, show_literal
 from planc_runtime.report.model import WORST_FIRST, PlanReport, ScenarioReport
 from planc_runtime.results.json_record import Record
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.phrases import plural
 
 ROWS = 100
 """The maximum number of rows. The other cases appear in the scenarios' own summaries."""
@@ -100,7 +101,7 @@ class Table(Record):
     def left_out(self) -> str:
         """A description of the omitted rows and columns, or an empty string."""
         found = [(self.more_rows, "case"), (self.more_measures, "measure")]
-        more = [f"{n:,} more {noun}{'' if n == 1 else 's'}" for n, noun in found if n]
+        more = [plural(n, f"more {noun}") for n, noun in found if n]
         return " and ".join(more)
 
 

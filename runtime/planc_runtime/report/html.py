@@ -36,6 +36,7 @@ from planc_runtime.report.view_models import Link, PlanView, view
 from planc_runtime.results.coverage_totals import Coverage
 from planc_runtime.results.manifest import RUN_COVERAGE
 from planc_runtime.results.quality_gate_results import GateResults
+from planc_vocabulary.phrases import plural
 
 __all__ = ["PlanView", "render_index", "render_plan", "view"]
 
@@ -175,6 +176,7 @@ def _environment() -> Environment:
     environment.filters["in_short"] = in_short
     environment.filters["behind"] = more_details
     environment.filters["rate"] = lambda value: "–" if value is None else f"{value:,.1f}/s"
+    environment.filters["plural"] = plural
     environment.filters["number"] = lambda value: f"{value:,}"
     environment.filters["at"] = lambda value: "–" if value is None else f"{value:.3f} s"
     environment.globals["style"] = Markup(inline_assets.style())

@@ -11,6 +11,7 @@ from planc_runtime.results.summary import (
     ScenarioSummary,
     ScenarioVerdict,
 )
+from planc_vocabulary.phrases import plural
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,13 +44,13 @@ def explain_verdict(summary: ScenarioSummary) -> Explanation:
 
 def _passed(summary: ScenarioSummary) -> Explanation:
     number = len(summary.expectations)
-    expected = _count(number, "expectation") if number else "that every step succeeds"
+    expected = plural(number, "expectation") if number else "that every step succeeds"
     operations = sum(load.operations for load in summary.workloads)
     measured = "all of them held" if number > 1 else "it held" if number else "every step did"
     if operations:
         # The operations of a load are no steps, and many of them may have failed.
         measured += (
-            f"{', over' if number else '; the loads sent'} {_count(operations, 'operation')}"
+            f"{', over' if number else '; the loads sent'} {plural(operations, 'operation')}"
         )
     return Explanation(expected, measured, _faults_in_short(summary))
 
@@ -60,9 +61,5 @@ def _faults_in_short(summary: ScenarioSummary) -> str:
         return "no fault was requested"
     if held == len(summary.faults):
         proven = "and verified" if held == 1 else "and each was verified"
-        return f"{_count(held, 'fault')} applied {proven}"
-    return f"{held} of {_count(len(summary.faults), 'fault')} applied"
-
-
-def _count(number: int, noun: str) -> str:
-    return f"{number:,} {noun}{'' if number == 1 else 's'}"
+        return f"{plural(held, 'fault')} applied {proven}"
+    return f"{held} of {plural(len(summary.faults), 'fault')} applied"

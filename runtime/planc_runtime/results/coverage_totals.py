@@ -8,6 +8,7 @@ from pathlib import Path
 
 from planc_runtime.results.percentages import percent
 from planc_runtime.results.scenario_coverage import FileCoverage, Omission, OmissionKind
+from planc_vocabulary.phrases import first_few
 
 REST = "."
 """The component of the files that belong to no other."""
@@ -110,5 +111,4 @@ def _component_of(path: str, components: Iterable[str]) -> str:
 
 
 def _listed(names: Sequence[str]) -> str:
-    more = f" and {len(names) - _MAX_NODES} more" if len(names) > _MAX_NODES else ""
-    return ", ".join(names[:_MAX_NODES]) + more
+    return first_few(names, _MAX_NODES)

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_vocabulary.phrases import first_few
 
 if TYPE_CHECKING:
     from planc_runtime.results.summary import FaultSummary
@@ -31,8 +32,7 @@ def shortfalls(faults: Sequence[FaultSummary]) -> Iterator[str]:
 def spared_code(faults: Sequence[FaultSummary]) -> Iterator[str]:
     """Yield a sentence if disk faults have spared files."""
     if spared := list(dict.fromkeys(each for fault in faults for each in fault.spared)):
-        more = f", and {len(spared) - _MAX_LISTED} more" if len(spared) > _MAX_LISTED else ""
-        listed = ", ".join(spared[:_MAX_LISTED]) + more
+        listed = first_few(spared, _MAX_LISTED, last=", and ")
         yield f"disk faults spared installed code and its caches: {listed}"
 
 

@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Iterable, Sequence
 
 from planc_runtime.results.progress_messages import ScenarioResult
+from planc_vocabulary.phrases import first_few
 
 _MAX_PLACES = 4
 _FIGURE = re.compile(r"(?<!\S)\d[\d,.]*")
@@ -41,5 +42,4 @@ def _places(found: Sequence[ScenarioResult], total: int) -> str:
     if _count(found) == total:
         return " (in every scenario)" if total > 1 else ""
     lines = list(dict.fromkeys(each.line for each in found))
-    more = f" and {len(lines) - _MAX_PLACES} more" if len(lines) > _MAX_PLACES else ""
-    return f" (in {', '.join(lines[:_MAX_PLACES])}{more})"
+    return f" (in {first_few(lines, _MAX_PLACES)})"

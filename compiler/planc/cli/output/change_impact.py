@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from planc.execution.impact.affected_scenarios import Impact
 from planc.execution.runner.selection import Selection
+from planc_vocabulary.phrases import plural
 
 _MAX_LISTED = 20
 
@@ -18,7 +19,7 @@ def show_impact(ref: str, impact: Impact, selection: Selection) -> None:
     rest = f"; left out: {len(omitted)}" if omitted else ""
     print(f"changed since {ref}: {len(affected)} of {total} scenarios can be affected{rest}")
     reasons = Counter(impact.reason(plan.source, each.title) for plan, each in affected)
-    _list([f"{reason}: {n} scenario{'s' if n > 1 else ''}" for reason, n in reasons.items()])
+    _list([f"{reason}: {plural(n, 'scenario')}" for reason, n in reasons.items()])
     for omission_reason in dict.fromkeys(each.because for each in omitted):
         print(f"left out, because {omission_reason}:")
         _list([f"{each.plan.source}:{each.scenario.line}  {each.scenario.title}"

@@ -14,6 +14,7 @@ from planc.execution.runner.report_dir import LOG, display_path, log_tail
 from planc.execution.runner.result import RunResult
 from planc.exit_status import CLEAN, FINDINGS, SKIPPED
 from planc_runtime.results.quality_gate_results import GateResults, GateVerdict
+from planc_vocabulary.phrases import plural
 
 _LOG_LINES = 8
 _MAX_FAULTY_TESTS = 5
@@ -69,7 +70,7 @@ def _show_session_failure(result: RunResult, log: Path) -> list[str]:
         for each in errors[:_MAX_FAULTY_TESTS]:
             print(f"{each.id}: {each.phase} failed: {each.text}")
         count = len({each.id for each in errors})
-        return [f"pytest reported an error in {count} test{'s' * (count > 1)} {where}"]
+        return [f"pytest reported an error in {plural(count, 'test')} {where}"]
     if result.status == 0 or not all(each.ok for each in result.outcomes):
         return []
     print(f"\npytest's last lines:\n{log_tail(log, _LOG_LINES)}")

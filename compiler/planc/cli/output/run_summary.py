@@ -26,6 +26,7 @@ from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE
 from planc.project.project import Compiled
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.manifest import COBERTURA, RUN_COVERAGE, line_number, omission_totals
+from planc_vocabulary.phrases import plural
 
 if TYPE_CHECKING:
     from planc_runtime.report import RunCoverage
@@ -52,7 +53,7 @@ def show_run(
     reports, omitted = run.folder, omission_totals(run.summary.did_not_run if run.summary else ())
     console = transcript.console
     if kept := sum(each.folder in run.kept for each in outcomes):
-        print(f"`--lf` keeps {kept} result{'s' * (kept > 1)} of the earlier run:", flush=True)
+        print(f"`--lf` keeps {plural(kept, 'result')} of the earlier run:", flush=True)
     transcript.finish(outcomes)
     verdicts.suggest_recording(console, outcomes, reports, request.root)
     if request.repeat > 1:
@@ -93,7 +94,7 @@ def describe_time(time: TimeAccount, wall: float) -> str:
     ranked = sorted(time.phases.items(), key=lambda each: -each[1])
     phases = ", ".join(f"{name} {seconds:.0f} s" for name, seconds in ranked if round(seconds))
     at_once = f", up to {time.peak} at once" if time.peak > 1 else ""
-    runs = f"{total:.0f} s in {time.runs} run{'s' * (time.runs > 1)}{at_once}"
+    runs = f"{total:.0f} s in {plural(time.runs, 'run')}{at_once}"
     parts = [f"{runs} ({phases})" if phases else runs]
     if outside := round(max(0.0, wall - time.busy)):
         parts.append(f"{outside} s outside of them")
@@ -112,7 +113,7 @@ def _coverage_lines(coverage: RunCoverage, reports: Path) -> Iterator[str]:
             yield f"coverage: {place} ({measured.lines})"
     if count := total.fault_only_lines:
         page = display_path(reports / RUN_COVERAGE / "index.html")
-        yield f"coverage: {page} ({count:,} line{'s' * (count > 1)} ran only with faults)"
+        yield f"coverage: {page} ({plural(count, 'line')} ran only with faults)"
     yield from (f"coverage: {note}" for note in coverage.notes)
 
 

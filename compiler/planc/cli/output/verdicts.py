@@ -17,6 +17,7 @@ from planc_runtime.results.run_remarks import once_each
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import Result
 from planc_vocabulary.failure_rates import FailureRate, rate_in
+from planc_vocabulary.phrases import noun_for, plural
 from planc_vocabulary.result_kinds import REFUSED_CALL, UNREADABLE, ResultKind
 
 if TYPE_CHECKING:
@@ -83,7 +84,7 @@ def show_unavailable(console: Console, outcomes: Sequence[ScenarioResult], backe
     """
     if not (skipped := sum(each.unavailable for each in outcomes)):
         return
-    count = f"{skipped} of {len(outcomes)} scenario{'s' * (len(outcomes) > 1)}"
+    count = f"{skipped} of {plural(len(outcomes), 'scenario')}"
     headline = f"warning: {count} did not run on {backend}, so nothing was checked there"
     print_wrapped(console, headline, 2, "bold yellow")
     for reason in once_each(outcomes, lambda each: [each.because] * each.unavailable):
@@ -191,7 +192,7 @@ def seeds_by_cause(failed: Sequence[ScenarioResult], reports: Path) -> Iterator[
         causes.setdefault((each.verdict, *first), []).append(each)
     for place, runs in enumerate(causes.values()):
         reason = f": {_first_line(runs[0].because)}" if place else ""
-        yield f"{runs[0].verdict} with seed{'s' * (len(runs) > 1)} {_listed_seeds(runs)}{reason}"
+        yield f"{runs[0].verdict} with {noun_for(len(runs), 'seed')} {_listed_seeds(runs)}{reason}"
 
 
 def _listed_seeds(runs: Sequence[ScenarioResult]) -> str:
@@ -208,7 +209,7 @@ def crowding(outcomes: Sequence[ScenarioResult], at_once: int, cores: int) -> st
     if at_once <= cores or all(each.ok for each in outcomes):
         return ""
     return (
-        f"note: {at_once} scenarios at a time shared {cores} core{'s' * (cores > 1)}, which may "
+        f"note: {at_once} scenarios at a time shared {plural(cores, 'core')}, which may "
         "have caused delays and timeouts: replay the scenario alone, lower `-n`, or give it "
         "`tags exclusive`"
     )

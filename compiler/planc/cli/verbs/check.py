@@ -10,6 +10,7 @@ import os
 import sys
 
 from planc.exit_status import CLEAN, FINDINGS
+from planc_vocabulary.phrases import plural
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -66,7 +67,7 @@ def _report_result(result: Result, output_format: str) -> int:
     if result.clean and output_format in ("full", "concise", "github"):
         if output_format == "full":
             number = len(result.plans)
-            print(f"{number} file{'' if number == 1 else 's'} checked: nothing to report")
+            print(f"{plural(number, 'file')} checked: nothing to report")
         return CLEAN
     from planc.cli.output.diagnostics import show_diagnostics
 

@@ -11,6 +11,7 @@ from planc.cli.arguments import HUMAN_FORMATS, Parser
 from planc.cli.output.diagnostics import show_diagnostics
 from planc.exit_status import CLEAN, FINDINGS
 from planc.project.project import Project, write_modules
+from planc_vocabulary.phrases import plural
 
 if TYPE_CHECKING:
     from planc.pipeline import Result
@@ -64,7 +65,7 @@ def _compare(result: Result, output_format: str) -> int:
     show_diagnostics(result, output_format, "compile")
     if not drifts and output_format == "full":
         number = sum(plan.text is not None for plan in result.plans)
-        print(f"{number} module{'' if number == 1 else 's'} up to date")
+        print(f"{plural(number, 'module')} up to date")
     return FINDINGS if drifts else CLEAN
 
 
@@ -79,5 +80,5 @@ def _write(result: Result, output_format: str) -> int:
         print(f"{'removed' if each.kind == 'orphaned' else 'wrote'} {each.path}")
     modules = sum(plan.text is not None for plan in result.plans)
     changed = sum(bool(each.plan) for each in drifts)
-    print(f"{modules} module{'' if modules == 1 else 's'}, {changed} changed")
+    print(f"{plural(modules, 'module')}, {changed} changed")
     return CLEAN

@@ -20,6 +20,7 @@ from planc.project.project import Project
 from planc.source import SourceFile, load
 from planc.source.load import decode
 from planc.tools.format import NotFormatted, format_file
+from planc_vocabulary.phrases import plural
 
 STANDARD_INPUT = "<stdin>"
 
@@ -93,7 +94,7 @@ class _Formatting:
         self._show(sys.stdout)
         if self.human_readable and not self.diff:
             changed = "would change" if self.check else "changed"
-            print(f"{len(files)} file{'' if len(files) == 1 else 's'}, {self.changed} {changed}")
+            print(f"{plural(len(files), 'file')}, {self.changed} {changed}")
         return self._status
 
     def standard_input(self, name: str) -> int:

@@ -19,6 +19,7 @@ from planc.project.project import Project, compiled_plans
 from planc.project.requirements_catalogue import CatalogueRow, read_catalogue, rows_with_scenarios
 from planc_runtime.results.percentages import percent
 from planc_vocabulary import limits
+from planc_vocabulary.phrases import plural
 
 FORMATS = ("text", "json")
 
@@ -73,7 +74,7 @@ def _show_code(coverage: ProjectCoverage, gaps: Sequence[Gap], limit: int) -> No
         share, count = percent(sum(lines) / len(lines)), len(files)
         unseen = [gap for gap in gaps if not gap.name and gap.path not in coverage.files]
         rest = f"; not counted: {len(unseen)} more that were never loaded" if unseen else ""
-        print(f"{share} of {len(lines):,} lines ran, in {count} file{'s' * (count > 1)}{rest}")
+        print(f"{share} of {len(lines):,} lines ran, in {plural(count, 'file')}{rest}")
     if not gaps:
         print("every function was run, and every file was loaded")
         return

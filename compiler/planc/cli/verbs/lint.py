@@ -20,6 +20,7 @@ from planc.pipeline.lint_driver import LintResult, apply_fixes, lint_files
 from planc.project.lint_selection import selection_of
 from planc.project.plan_writer import rewrite
 from planc.project.project import Project
+from planc_vocabulary.phrases import plural
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -104,11 +105,11 @@ def _show(linted: LintResult, files: int, output_format: str) -> None:
     diagnostics = Diagnostics([*linted.errors, *linted.found])
     plain = output_format == "full"
     if linted.fixed and plain:
-        print(f"{linted.fixed} problem{'' if linted.fixed == 1 else 's'} fixed")
+        print(f"{plural(linted.fixed, 'problem')} fixed")
     if diagnostics or output_format in DOCUMENT_FORMATS:
         text = render(
             diagnostics, linted.sources, output_format, color=colored(sys.stdout), verb="lint"
         )
         print_formatted(text, output_format)
     elif plain:
-        print(f"{files} file{'' if files == 1 else 's'} linted: nothing to report")
+        print(f"{plural(files, 'file')} linted: nothing to report")

@@ -20,6 +20,7 @@ from collections.abc import Mapping
 from planc.diagnostics.diagnostic import Diagnostic, Diagnostics, Severity
 from planc.source.file import SourceFile
 from planc.source.span import Span
+from planc_vocabulary.phrases import plural
 
 _COLORS = {
     Severity.ERROR: "\x1b[1;31m",
@@ -42,7 +43,7 @@ def _summary(diagnostics: Diagnostics) -> str:
     parts = []
     for severity, noun in ((Severity.ERROR, "error"), (Severity.WARNING, "warning")):
         if number := diagnostics.count(severity):
-            parts.append(f"{number} {noun}{'s' if number > 1 else ''}")
+            parts.append(plural(number, noun))
     return f"{', '.join(parts)} found\n" if parts else ""
 
 

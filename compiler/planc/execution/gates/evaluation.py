@@ -24,6 +24,7 @@ from planc_runtime.results.manifest import OmittedScenario
 from planc_runtime.results.percentages import percent
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.quality_gate_results import Gate, GateVerdict
+from planc_vocabulary.phrases import noun_for
 from planc_vocabulary.severities import SEVERITIES
 
 if TYPE_CHECKING:
@@ -164,7 +165,7 @@ def _weakening(weakening: Weakening, ref: str) -> Gate:
             "weakening", GateVerdict.INCONCLUSIVE, weakening.error, required, weakening.help
         )
     count = len(weakening.weaker)
-    measured = f"{count or 'no'} weakening change{'' if count == 1 else 's'}"
+    measured = f"{count or 'no'} weakening {noun_for(count, 'change')}"
     if weakening.allowed:
         measured += f", {len(weakening.allowed)} allowed in the plans"
     verdict = GateVerdict.FAILED if count else GateVerdict.PASSED

@@ -11,6 +11,7 @@ from planc.execution.gates.threshold_checks import gate
 from planc_runtime.results.percentages import percent
 from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 from planc_runtime.results.trends import MeasureTrend
+from planc_vocabulary.phrases import plural
 
 _MORE_RUNS_HINT = (
     "9 runs with one backend and stretch are needed; keep reports/trends.sqlite between them"
@@ -37,7 +38,7 @@ def trend(trends: Sequence[MeasureTrend], share: float, error: str = "") -> Gate
         most = max(each.runs for each in trends)
         run_count = "1 run is" if most == 1 else f"{most} runs are"
         return inconclusive(f"{run_count} too few to compare", _MORE_RUNS_HINT)
-    of_total = f"of {len(compared)} measure{'' if len(compared) == 1 else 's'}"
+    of_total = f"of {plural(len(compared), 'measure')}"
     new = [f"{_name(each)}: not checked, only {each.runs} of 9 runs are stored"
            for each in trends if not each.interval]  # fmt: skip
     more = f"; {len(new)} more with too few runs" if new else ""

@@ -36,6 +36,7 @@ from planc_runtime.results.progress_messages import ErrorInTest
 from planc_runtime.results.sealing import make_portable
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.results.write_errors import explain_write_errors
+from planc_vocabulary.phrases import noun_for
 
 _OWN_FOLDERS = "download each job's whole report into a folder of its own, and name them all"
 _SAME_COMMAND = "run all jobs on one commit, with the same options and pytest settings"
@@ -180,7 +181,7 @@ def _require_all_shards(parts: Sequence[JobFolder]) -> None:
             found[number] = part.path
     if missing := [f"{n}/{count}" for n in range(1, count + 1) if n not in found]:
         raise UsageError(
-            f"missing shard{'s' * (len(missing) > 1)}: {', '.join(missing)}", _OWN_FOLDERS
+            f"missing {noun_for(len(missing), 'shard')}: {', '.join(missing)}", _OWN_FOLDERS
         )
 
 

@@ -25,6 +25,7 @@ from planc_runtime.results.progress_messages import (
     TerminalRequested,
     decode,
 )
+from planc_vocabulary.phrases import plural
 
 INTERRUPTED = 2
 """The exit status of pytest after an interrupt."""
@@ -193,5 +194,5 @@ def totals(outcomes: Sequence[ScenarioResult]) -> str:
     unavailable = sum(outcome.unavailable for outcome in outcomes)
     notes = {"skipped": f" ({unavailable} unavailable)"} if unavailable else {}
     if found := sum(each.failures for each in outcomes if each.verdict == "interrupted"):
-        notes["interrupted"] = f" (after {found} failure{'s' * (found > 1)})"
+        notes["interrupted"] = f" (after {plural(found, 'failure')})"
     return ", ".join(f"{n} {each}{notes.get(each, '')}" for each, n in sorted(counts.items()))

@@ -19,7 +19,6 @@ from planc.optional.hunt.findings.failure_signature import symptom_of
 from planc.optional.hunt.findings.failure_triage import Triage
 from planc.optional.hunt.findings.finding_store import Finding, FindingStore
 from planc.optional.hunt.plans.plan_printer import print_plan, print_schedule
-from planc.optional.hunt.plurals import plural
 from planc.optional.hunt.scenarios.base_scenario import BaseScenario
 from planc.optional.hunt.scenarios.base_scenario_loader import load_cases
 from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedules
@@ -33,6 +32,7 @@ from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.events import read_events
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.phrases import plural
 
 Show = Callable[[str], None]
 

@@ -18,7 +18,6 @@ from planc.optional.hunt.findings.standing import Standing
 from planc.optional.hunt.incidents.opening_matrix import Cell
 from planc.optional.hunt.incidents.opening_rounds import Outcome
 from planc.optional.hunt.markdown_text import as_text
-from planc.optional.hunt.plurals import plural
 from planc.optional.hunt.points.coverage import describe_trial, overall_statement
 from planc.optional.hunt.scenarios.base_scenario import BaseScenario
 from planc.optional.hunt.schedules.state_coverage import StateCoverage
@@ -27,6 +26,7 @@ from planc.syntax import nodes as n
 from planc.tools.diff.render.markdown import code, plain
 from planc_runtime.results.failure_points import TrialOutcome
 from planc_vocabulary.faults import DAMAGING
+from planc_vocabulary.phrases import plural
 from planc_vocabulary.spellings import name_of
 
 _WITHOUT_VERDICT = {

@@ -14,6 +14,7 @@ from planc import model as m
 from planc.tools.diff.change import NEUTRAL, Change, ScenarioRef
 from planc.tools.diff.entity_matching import Matches
 from planc.tools.diff.revision_snapshot import Revision
+from planc_vocabulary.phrases import plural
 
 RULE = "weaker"
 
@@ -117,7 +118,7 @@ class Allows:
             e for group in (*self.plans.values(), *self.scenario_pairs.values()) for e in group
         ):
             number = added.accepted
-            effect = f"accepts {number} change{'' if number == 1 else 's'}" if number else \
+            effect = f"accepts {plural(number, 'change')}" if number else \
                 "accepts nothing: nothing here is weaker"  # fmt: skip
             subject = f"`allow weaker` {effect}"
             found.append(Change(NEUTRAL, "allow", subject, "", f'"{added.allow.reason}"',

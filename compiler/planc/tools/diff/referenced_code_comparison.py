@@ -15,6 +15,7 @@ from planc.tools.diff.digests import digest
 from planc.tools.diff.referenced_code_discovery import CodeReference, program_references
 from planc.tools.diff.revision_snapshot import Revision
 from planc.tools.diff.setting_files import holds_settings
+from planc_vocabulary.phrases import first_few
 
 _MAX_LISTED_FILES = 3
 
@@ -81,5 +82,4 @@ def _subject(reference: CodeReference, changed: list[str]) -> str:
 
 
 def listed_files(paths: list[str], limit: int = _MAX_LISTED_FILES) -> str:
-    more = len(paths) - limit
-    return ", ".join(paths[:limit]) + (f" and {more} more" if more > 0 else "")
+    return first_few(paths, limit)

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from planc import model as m
 from planc.tools.diff.change import NEUTRAL, Change
 from planc.tools.diff.revision_snapshot import Revision
+from planc_vocabulary.phrases import plural
 
 
 @dataclass
@@ -72,7 +73,7 @@ class Removals:
 
     def _describe_effect(self, path: str, plans: list[str]) -> str:
         if plans:
-            return f"accepts {len(plans)} change{'' if len(plans) == 1 else 's'}"
+            return f"accepts {plural(len(plans), 'change')}"
         if any(_within(each, path) for each in self.present):
             return "accepts nothing: it still exists"
         return "accepts nothing: no scenario was removed there"

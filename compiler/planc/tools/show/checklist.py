@@ -20,12 +20,13 @@ from planc.tools.show import checklist_terms as terms
 from planc.tools.show.checklist_terms import Entry, Role
 from planc.tools.show.diagram_model import Diagrams
 from planc.tools.show.load_prose import RUNS, setup_of, stress_limits
-from planc.tools.show.text_formatting import SourceText, join_words
+from planc.tools.show.text_formatting import SourceText
 from planc_vocabulary.additions import additions_for
 from planc_vocabulary.faults import FAULTS, HEALED_BY_START, VERSION_CHANGES
 from planc_vocabulary.implied_checks import IMPLIED_CHECKS, OF_LOCKS, Has, exit_permission
 from planc_vocabulary.measures import ERROR_MEASURES
 from planc_vocabulary.overlaps import ADVISORY, JOB
+from planc_vocabulary.phrases import join_words
 from planc_vocabulary.recovery_exemptions import EXEMPTIONS, REMOVING, Checked, Exemption
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run, runs_for

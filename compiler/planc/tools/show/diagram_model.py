@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from planc import model as m
 from planc.tools.show.text_formatting import SourceText, seconds, share
 from planc.tools.show.timeline_builder import Timeline, timeline
+from planc_vocabulary.phrases import plural
 
 
 @dataclass(frozen=True)
@@ -41,7 +42,7 @@ class Topology:
     @property
     def size(self) -> str:
         number = len(self.nodes)
-        return f"{number} node{'s' * (number != 1)}{' at most' * self.more}"
+        return f"{plural(number, 'node')}{' at most' * self.more}"
 
 
 @dataclass(frozen=True)

@@ -8,11 +8,12 @@ from planc import model as m
 from planc.analysis.constant_folding import number_of
 from planc.model.blocks import inlined
 from planc.model.scenario_facts import facts_of, services_of, workloads_of
-from planc.tools.show.text_formatting import join_words, share
+from planc.tools.show.text_formatting import share
 from planc.vocabulary.functions import FUNCTIONS
 from planc_vocabulary.additions import Setup, additions_for
 from planc_vocabulary.load_rules import rules_for
 from planc_vocabulary.measures import ERROR_MEASURES, METRIC
+from planc_vocabulary.phrases import join_words, plural
 from planc_vocabulary.scenario_facts import Facts
 from planc_vocabulary.scenario_runs import Run, runs_for
 from planc_vocabulary.simulator_versions import SEEKS_CONDITIONS, STRESS_RUNS, version_for
@@ -56,7 +57,7 @@ def _amount(run: m.Run, load: m.Workload) -> str:
         return f"as many operations as {'its rate gives' if is_paced else 'its clients complete'}"
     may_end_early = run.until or (run.duration and due is None) or (load.operations and not limit)
     count = round(min(known))
-    return f"{'at most ' if may_end_early else ''}{count:,} operation{'s' * (count != 1)}"
+    return f"{'at most ' if may_end_early else ''}{plural(count, 'operation')}"
 
 
 def _due(run: m.Run, load: m.Workload) -> float | None:

@@ -7,9 +7,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc import model as m
-from planc.tools.show.text_formatting import join_words
 from planc_vocabulary.operation_semantics import parse_meaning
 from planc_vocabulary.operation_verbs import VERBS
+from planc_vocabulary.phrases import join_words
 
 
 def explain_operations(plan: m.Plan) -> Iterator[str]:

@@ -13,7 +13,8 @@ from planc.model.titled_parts import sections
 from planc.tools.show.load_prose import explain_load
 from planc.tools.show.operation_prose import explain_operations
 from planc.tools.show.statement_prose import StatementDescriber
-from planc.tools.show.text_formatting import SourceText, join_words, seconds
+from planc.tools.show.text_formatting import SourceText, seconds
+from planc_vocabulary.phrases import join_words, plural
 
 
 def explain(plan: m.Plan, source_text: SourceText, only: Sequence[m.Scenario] = ()) -> str:
@@ -47,7 +48,7 @@ class _PlanDescriber(StatementDescriber):
         plan = self.plan
         owner = f" Owner: {plan.owner}." if plan.owner else ""
         number = len(plan.scenarios)
-        tests = f"{number} scenario{'s' * (number != 1)}"
+        tests = plural(number, "scenario")
         return f"This plan has {tests}; a failure would be of {plan.severity} severity.{owner}"
 
     # --- declarations ---

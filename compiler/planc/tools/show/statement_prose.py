@@ -6,9 +6,10 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from planc import model as m
-from planc.tools.show.text_formatting import SourceText, join_words
+from planc.tools.show.text_formatting import SourceText
 from planc_vocabulary.limits import LOOP_EXTENSION
 from planc_vocabulary.multiplicities import NEVER
+from planc_vocabulary.phrases import join_words
 
 _AT_ONCE = " at the same time"
 

@@ -42,10 +42,3 @@ def seconds(value: float) -> str:
 
 def share(value: float) -> str:
     return f"{value * 100:.6g}%"
-
-
-def join_words(words: list[str], last: str = "and") -> str:
-    """Join words into an English list: `a, b and c`."""
-    if len(words) < 2:
-        return "".join(words)
-    return f"{', '.join(words[:-1])} {last} {words[-1]}"

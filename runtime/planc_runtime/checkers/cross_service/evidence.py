@@ -8,6 +8,7 @@ from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.checkers.witnesses import call_text, outcome_text
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import FaultWindow
+from planc_vocabulary.phrases import first_few
 
 _NAMED_FAULTS = 3
 
@@ -32,9 +33,7 @@ def faults_around(start: float, end: float, faults: Sequence[FaultWindow]) -> st
     """Name the faults that overlap an interval or, if there is none, the nearest ones."""
     active = [f for f in faults if f.start <= end and (f.end is None or start <= f.end)]
     if active:
-        names = ", ".join(_with_targets(each) for each in active[:_NAMED_FAULTS])
-        more = f" and {len(active) - _NAMED_FAULTS} more" if len(active) > _NAMED_FAULTS else ""
-        return f"during {names}{more}"
+        return f"during {first_few(map(_with_targets, active), _NAMED_FAULTS)}"
     # Work that a service does in the background is lost to a fault that follows the response.
     if later := [each for each in faults if each.start > end]:
         first = min(later, key=lambda each: each.start)

@@ -25,9 +25,9 @@ from planc_runtime.checkers.linearizable.vacuous_history_detection import (
     vacuity_reason,
     without_initial_state_reads,
 )
-from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import UNTESTED, inconclusive, passed, vacuous, violated
 from planc_runtime.history import History, Outcome, Verdict
+from planc_vocabulary.phrases import plural
 
 _WANTED = "linearizable"
 

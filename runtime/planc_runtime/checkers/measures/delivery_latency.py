@@ -10,10 +10,10 @@ from planc_runtime.checkers.measures.latency import latency
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.registry import MeasureInput, per_window
 from planc_runtime.checkers.measures.sample_filtering_and_reclassification import in_window
-from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.subscriptions import Subscription, subscriptions
 from planc_runtime.history import Operation, Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_vocabulary.phrases import plural
 
 
 @per_window("delivery latency", default_stat="mean", counts_refusals=False)

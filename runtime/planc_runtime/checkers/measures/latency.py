@@ -24,10 +24,11 @@ from planc_runtime.checkers.measures.sample_filtering_and_reclassification impor
     without_conflicts,
     without_refused_connections,
 )
-from planc_runtime.checkers.operation_formatting import describe, plural
+from planc_runtime.checkers.operation_formatting import describe
 from planc_runtime.history import Operation, Outcome, Timeline, Window
 from planc_runtime.interfaces.reply_class import OUT_OF_TIME, ReplyClass, is_declared_failure
 from planc_runtime.interfaces.unit_formatting import show
+from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import PERIOD
 
 _WORST = 5

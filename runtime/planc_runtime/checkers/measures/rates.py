@@ -22,9 +22,10 @@ from planc_runtime.checkers.measures.sample_filtering_and_reclassification impor
     in_window,
     stall_threshold,
 )
-from planc_runtime.checkers.operation_formatting import describe, plural
+from planc_runtime.checkers.operation_formatting import describe
 from planc_runtime.history import Intervals, Operation, Timeline, Window, WindowKind
 from planc_runtime.interfaces.unit_formatting import show
+from planc_vocabulary.phrases import plural
 
 _NO_OPERATIONS = "no operation was attempted"
 _EXAMPLES = 5

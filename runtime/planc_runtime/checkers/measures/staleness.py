@@ -24,11 +24,12 @@ from planc_runtime.checkers.measures.latency import least_samples, statistic
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.registry import MeasureInput, per_window
 from planc_runtime.checkers.measures.sample_filtering_and_reclassification import GRACE
-from planc_runtime.checkers.operation_formatting import describe, plural
+from planc_runtime.checkers.operation_formatting import describe
 from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.history import History, Operation, Outcome
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.interfaces.unit_formatting import show
+from planc_vocabulary.phrases import plural
 
 _WRITES = ("write", "cas", "delete")
 _OBSERVERS = ("read", "final_read", "contains", "read_all", "watch")

@@ -24,11 +24,12 @@ from typing import Any, Protocol
 
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.operation_formatting import action, plural, value_text
+from planc_runtime.checkers.operation_formatting import action, value_text
 from planc_runtime.checkers.realtime_order import precedes
 from planc_runtime.checkers.sessions.session_extraction import Access, Session, Sessions, Version
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Verdict
+from planc_vocabulary.phrases import plural
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
-from planc_runtime.checkers.operation_formatting import plural, value_text
+from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.checkers.transactions.cycles import (
     Component,
     Cycle,
@@ -34,6 +34,7 @@ from planc_runtime.checkers.transactions.violation_reports import (
 )
 from planc_runtime.checkers.verdicts import inconclusive, passed
 from planc_runtime.history import History, Verdict
+from planc_vocabulary.phrases import plural
 
 if TYPE_CHECKING:
     from planc_runtime.checkers import HistoryCheck

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.counterexample import Dependency
-from planc_runtime.checkers.operation_formatting import describe, plural, value_text
+from planc_runtime.checkers.operation_formatting import describe, value_text
 from planc_runtime.checkers.transactions.cycles import Edge
 from planc_runtime.checkers.transactions.dependency_graph_builder import Dependencies
 from planc_runtime.checkers.transactions.explain_dependency import (
@@ -23,6 +23,7 @@ from planc_runtime.checkers.transactions.transaction_parser import Transaction
 from planc_runtime.checkers.transactions.version_inference import Anomaly, Key
 from planc_runtime.checkers.verdicts import violated
 from planc_runtime.history import Operation, Verdict
+from planc_vocabulary.phrases import plural
 
 CYCLES = {
     "G0": "write-write dependencies form a cycle",

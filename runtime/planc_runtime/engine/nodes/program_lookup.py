@@ -20,6 +20,7 @@ from planc_runtime.errors import BuildFailed, CannotRun, NotInstalled
 from planc_runtime.interfaces.backend import HasImages, World
 from planc_runtime.interfaces.images import PreparesContainers
 from planc_runtime.plan.entities import BinaryNeed, ModuleNeed, Service
+from planc_vocabulary.phrases import join_words, noun_for
 
 REQUIRE_SYSTEMS = "PLANC_REQUIRE_SYSTEMS"
 """If this environment variable is 1, a missing dependency is an error instead of a skip."""
@@ -93,19 +94,15 @@ def _raise_missing(
     root: Path,
 ) -> NoReturn:
     message = (
-        f"service{'s' * (len(affected_services) > 1)} {_join_names(affected_services)} "
+        f"{noun_for(len(affected_services), 'service')} "
+        f"{join_words(map(repr, affected_services))} "
         f"need{'s' * (len(affected_services) == 1)} "
-        f"{_join_names(missing)}, which {'is' if len(missing) == 1 else 'are'} not installed"
+        f"{join_words(map(repr, missing))}, which {'is' if len(missing) == 1 else 'are'} not installed"
     )
     hints = _install_hints(list(missing.values()), root)
     if os.environ.get(REQUIRE_SYSTEMS) == "1":
         raise CannotRun(message, help=hints)
     raise NotInstalled(f"{message}: {hints}", help=hints)
-
-
-def _join_names(names: Iterable[str]) -> str:
-    *others, last = map(repr, names)
-    return f"{', '.join(others)} and {last}" if others else last
 
 
 def _install_hints(missing: Sequence[_Missing], root: Path) -> str:

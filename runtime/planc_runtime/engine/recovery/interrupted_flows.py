@@ -14,7 +14,6 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import islice
 
-from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import inconclusive, violated
 from planc_runtime.engine.clients.flow_remainder import Miss, Remainder, has_work, requests_of
 from planc_runtime.engine.clients.probe_recording import request_of
@@ -36,6 +35,7 @@ from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.flows import FlowExpect
 from planc_vocabulary.faults import HEALED_BY_START
+from planc_vocabulary.phrases import plural
 from planc_vocabulary.recovery_exemptions import NO_SESSION, RESULTS_EXPIRE, Checked
 from planc_vocabulary.result_kinds import LOST, ResultKind
 

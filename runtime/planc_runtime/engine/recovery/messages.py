@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from planc_runtime.checkers.operation_formatting import plural, value_text
+from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.engine.clients.answers import Answer
 from planc_runtime.engine.nodes.log_tail import excerpt
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -16,6 +16,7 @@ from planc_runtime.engine.verdicts.rejected_load import describe_errors
 from planc_runtime.history.verdict import Result, Verdict
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.implied_checks import WORKS_AGAIN
+from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import ResultKind
 
 TEXT = WORKS_AGAIN.name

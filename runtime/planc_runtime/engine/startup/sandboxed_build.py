@@ -22,6 +22,7 @@ from planc_runtime.interfaces.sandboxes import FEATURE
 from planc_runtime.plan.entities import Service
 from planc_runtime.plan.scope import Scope
 from planc_runtime.sandbox_request import LAUNCHER, SERVERS_VARIABLE, SandboxRequest, find_gaps
+from planc_vocabulary.phrases import first_few
 
 _LIMITS = f"""
 note: a build in the sandbox reaches no database and no server of this host
@@ -94,7 +95,4 @@ def _variables(service: Service, config: ScenarioConfig, scratch: str) -> dict[s
 
 
 def _listed(paths: Sequence[str]) -> str:
-    names = ", ".join(map(repr, sorted(paths, key=lambda each: each.count("/"))[:_SHOWN_FILES]))
-    if len(paths) > _SHOWN_FILES:
-        return f"{names} and {len(paths) - _SHOWN_FILES:,} more"
-    return names
+    return first_few(map(repr, sorted(paths, key=lambda each: each.count("/"))), _SHOWN_FILES)

@@ -27,6 +27,7 @@ from planc_runtime.plan.expr import Expr, NamedValue
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.value_formatting import show
 from planc_runtime.results.summary import ExpectationSummary
+from planc_vocabulary.phrases import plural
 
 MAX_SHRINKS = 500
 """The maximum number of values that are tried while shrinking."""
@@ -153,9 +154,7 @@ class Trials(AsyncIterator["Trial"]):
         data: dict[str, Any] = {"samples": self._tried}
         evidence: list[str] = []
         result = Result.INCONCLUSIVE if self._inconclusive else Result.PASSED
-        message = (
-            self._inconclusive or f"it holds for {self._tried:,} value{'s' * (self._tried != 1)}"
-        )
+        message = self._inconclusive or f"it holds for {plural(self._tried, 'value')}"
         if self._failed:
             # Each failing value is simpler than the previous one.
             simplest = self._failed[-1]

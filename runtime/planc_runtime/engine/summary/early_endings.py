@@ -42,6 +42,7 @@ from planc_runtime.results.summary import (
     StatementSummary,
 )
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, set_verdict
+from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import IS_CHECK, ResultKind
 
 _KINDS = {
@@ -168,7 +169,7 @@ def _record(
         case _:
             cause = KeyboardInterrupt if isinstance(error, RunawayInterrupt) else type(error)
             count = summary.failure_count
-            found = f" after it had found {count} failure{'s' * (count > 1)}" if count else ""
+            found = f" after it had found {plural(count, 'failure')}" if count else ""
             return Ending.INTERRUPTED, f"the run was interrupted ({cause.__name__}){found}"
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from math import inf
 
-from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.engine.monitor.majority_service import is_change, needed_consent
 from planc_runtime.engine.state.run_phases import MajorityOutage
 from planc_runtime.history.normalize import normalize_operation
@@ -14,6 +13,7 @@ from planc_runtime.interfaces.reply_class import UNANSWERED
 from planc_runtime.results.story_faults import disturbances, overlapping
 from planc_runtime.results.summary import FaultSummary
 from planc_vocabulary.faults import HEALED_BY_START
+from planc_vocabulary.phrases import plural
 
 
 def describe_sequel(

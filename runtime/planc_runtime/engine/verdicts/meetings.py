@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from math import inf
 
-from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.engine.loads.flow_expectations import flow_checks
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
@@ -16,6 +15,7 @@ from planc_runtime.history.operation_kinds import FLOW, REQUEST, is_stream_event
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.results.summary import Reached
 from planc_vocabulary.faults import INTERRUPTING
+from planc_vocabulary.phrases import plural
 
 _UNSENT = frozenset({ReplyClass.CONNECTION_REFUSED, ReplyClass.UNREACHABLE, ReplyClass.NOT_SENT})
 

@@ -6,7 +6,6 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
-from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -20,6 +19,7 @@ from planc_runtime.plan.entities import Workload
 from planc_runtime.results.detection_power import KEY
 from planc_runtime.results.summary import Reached, ScenarioSummary
 from planc_vocabulary.measures import ERROR_MEASURES
+from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import Routine
 from planc_vocabulary.scenario_facts import Feature
 

@@ -10,7 +10,6 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from operator import attrgetter
 
-from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.engine.state.division_records import Division, Side
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_operation
@@ -20,6 +19,7 @@ from planc_runtime.interfaces.reply_class import SERVED, UNANSWERED, ReplyClass
 from planc_runtime.results.summary import Reached
 from planc_runtime.workloads.load_client import LoadStats
 from planc_vocabulary.operation_verbs import READING_VERBS
+from planc_vocabulary.phrases import plural
 
 _SHORTEST = 0.95
 """The seconds for which a side must have been open to a load before its silence counts."""

@@ -10,6 +10,7 @@ from planc_runtime.history.importers.drain_expansion import DRAIN
 from planc_runtime.history.importers.value_decoding import is_transaction
 from planc_runtime.history.operation import Operation, Outcome
 from planc_vocabulary.operation_verbs import VERBS, canonical_verb
+from planc_vocabulary.phrases import noun_for
 
 GENERATE = "generate"
 """The operation of Jepsen's unique-ids workload."""
@@ -41,12 +42,12 @@ def unsupported(operations: Sequence[Operation]) -> str | None:
     if workload := next((_WORKLOADS[name] for name in names if name in _WORKLOADS), None):
         return f"the `{workload}` workload"
     if names:
-        return f"the operation{'s' * (len(names) > 1)} {_listed(names)}"
+        return f"the {noun_for(len(names), 'operation')} {_listed(names)}"
     for each in possible:
         if not _is_well_formed(each):
             if unknown_steps := set(_step_names(each)) - {"r", "w", "append", "read", "write"}:
                 return (
-                    f"transactions with the step{'s' * (len(unknown_steps) > 1)} "
+                    f"transactions with the {noun_for(len(unknown_steps), 'step')} "
                     f"{_listed(unknown_steps)}"
                 )
             return f"`{each.f}` with the value {_shown(each.args)}"

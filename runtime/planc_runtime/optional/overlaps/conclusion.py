@@ -6,7 +6,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.clients.exchange_text import error_text, exchange_of
 from planc_runtime.engine import replay_command
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -31,6 +30,7 @@ from planc_runtime.optional.overlaps.worker_start import LONGEST_START, WorkerSt
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.overlaps import ExploreTogether, KnownHarm
 from planc_vocabulary.overlaps import ADVISORY, UNTESTED, Harm
+from planc_vocabulary.phrases import first_few, plural
 from planc_vocabulary.result_kinds import REFUSED_CALL, ResultKind, Routine
 
 TEXT = "explore together"
@@ -377,6 +377,4 @@ def _gap_texts(gaps: Sequence[Gap], *, with_line: bool) -> Iterator[str]:
 
 
 def _listed(names: Sequence[str]) -> str:
-    names = list(dict.fromkeys(names))
-    more = f" and {len(names) - _LISTED} more" if len(names) > _LISTED else ""
-    return ", ".join(names[:_LISTED]) + more
+    return first_few(dict.fromkeys(names), _LISTED)

@@ -8,7 +8,6 @@ from collections.abc import Iterator, Sequence
 from decimal import Decimal
 from typing import Any
 
-from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.cell_values import WithPresentTime
@@ -21,6 +20,7 @@ from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Method
 from planc_runtime.plan.excerpts import EXAMINED, excerpt
 from planc_vocabulary.overlaps import ADVISORY, Harm, Incident
+from planc_vocabulary.phrases import plural
 
 _WIDTH = 74
 """What a terminal of 80 columns leaves for evidence."""

@@ -8,7 +8,6 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from itertools import groupby
 
-from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.databases.contents import Contents
@@ -23,6 +22,7 @@ from planc_runtime.optional.overlaps.sender import Sender
 from planc_runtime.optional.overlaps.session import Session
 from planc_runtime.optional.overlaps.sql_traces import interpreted
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, State, Write
+from planc_vocabulary.phrases import plural
 
 _PATIENCE = 0.3
 """The least seconds for which a confirmation awaits commits that no job is known to make."""

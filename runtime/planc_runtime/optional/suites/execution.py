@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass
 
-from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.optional.suites.junit import Report
 from planc_runtime.optional.suites.traffic import Traffic
 from planc_runtime.results.story import EVIDENCE_LINES
+from planc_vocabulary.phrases import first_few, plural
 from planc_vocabulary.result_kinds import ResultKind
 
 COMMAND = ""
@@ -101,8 +101,7 @@ class Execution:
 
 
 def listed(tests: Collection[str]) -> str:
-    more = f" and {len(tests) - _NAMED:,} more" if len(tests) > _NAMED else ""
-    return ", ".join(_printable(each or "the command") for each in sorted(tests)[:_NAMED]) + more
+    return first_few((_printable(each or "the command") for each in sorted(tests)), _NAMED)
 
 
 def _printable(line: str) -> str:

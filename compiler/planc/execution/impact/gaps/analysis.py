@@ -21,6 +21,7 @@ from planc.execution.impact.work_tree import WorkTree
 from planc.pipeline import Result
 from planc.project.project import CompiledPlan, Project, compiled_plans, key_of
 from planc_host.platform_support import ON_LOCAL
+from planc_vocabulary.phrases import first_few
 
 MEASURE_COMMAND = "planc run --coverage"
 _LANGUAGES = {
@@ -132,5 +133,4 @@ def _file_notes(
 
 
 def _abbreviate(names: Sequence[str]) -> str:
-    more = f" and {len(names) - _MAX_LISTED} more" if len(names) > _MAX_LISTED else ""
-    return ", ".join(names[:_MAX_LISTED]) + more
+    return first_few(names, _MAX_LISTED)

@@ -11,11 +11,11 @@ from pathlib import Path
 
 from planc.cli.console import colored
 from planc.optional.hunt.findings.finding_store import Finding
-from planc.optional.hunt.plurals import plural
 from planc.optional.hunt.stats import HuntStats
 from planc.optional.hunt.summary import progress_line
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.failure_text import Row, row_lines
+from planc_vocabulary.phrases import plural
 
 _LOG_INTERVAL = 60.0
 _TERMINAL_INTERVAL = 0.5

@@ -29,9 +29,9 @@ def main(arguments: Sequence[str]) -> int:
     from planc.optional.hunt.campaign import Hunt, HuntRequest, unused_seed
     from planc.optional.hunt.corpus import Corpus
     from planc.optional.hunt.exit_rule import exit_status
-    from planc.optional.hunt.plurals import plural
     from planc.optional.hunt.summary import terminal_summary
     from planc.project.project import Project
+    from planc_vocabulary.phrases import plural
 
     project = Project.of(options.paths)
     backend = options.on or project.config.backend

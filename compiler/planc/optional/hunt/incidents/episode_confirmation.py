@@ -7,12 +7,12 @@ from dataclasses import replace
 
 from planc.optional.hunt.findings.failure_confirmation import PASSING_SHARE, Confirmation
 from planc.optional.hunt.findings.failure_grouping import Failure
-from planc.optional.hunt.plurals import plural
 from planc.optional.hunt.schedules.fault_schedule import round_up_to_seconds
 from planc.optional.hunt.schedules.shared_clusters import is_repeatable
 from planc.optional.hunt.trials.trial import Trial
 from planc.optional.hunt.trials.trial_result import UNFINISHED, TrialResult
 from planc.syntax import nodes as n
+from planc_vocabulary.phrases import plural
 
 _MORE_CHANCES = 4
 _QUICK_STOP = 1000

@@ -6,7 +6,6 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from planc.optional.hunt.plurals import plural
 from planc_runtime.results.failure_points import (
     Exploration,
     Point,
@@ -16,6 +15,7 @@ from planc_runtime.results.failure_points import (
 )
 from planc_vocabulary.disk_outcomes import OUTCOMES, parse_outcome
 from planc_vocabulary.hunt_faults import DISK_ERRORS
+from planc_vocabulary.phrases import first_few, plural
 
 FAULT_NAMES = {
     "crash": "crash",
@@ -310,8 +310,7 @@ def describe_trial(trial: PointTrial, point: Point) -> str:
 
 
 def _listed(points: list[Point]) -> str:
-    more = f" and {len(points) - _NAMED} more" if len(points) > _NAMED else ""
-    return ", ".join(map(str, points[:_NAMED])) + more
+    return first_few(map(str, points), _NAMED)
 
 
 def _shortened(text: str, width: int) -> str:

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from html import escape
 
 from planc.markup_escaping import xml_text
-from planc.optional.hunt.plurals import plural
 from planc.optional.hunt.points.coverage import FAULT_NAMES, PointCoverage, describe_trial
 from planc_runtime.results.failure_points import Point, PointTrial, TrialOutcome
 from planc_vocabulary.io_steps import Verb
+from planc_vocabulary.phrases import plural
 
 CLIENT = "(client)"
 _LANE, _MARGIN, _ROW, _HEAD, _OUTCOMES = 260, 50, 30, 44, 330

@@ -13,6 +13,7 @@ from planc.optional.init.printing.verdict_gaps import NO_WRITE
 from planc.optional.init.recording.survey.entries import NEEDS_LOGIN, Entry
 from planc.optional.init.starting.stack_facts import has_containers
 from planc_formats.optional.compose.stack import plan_name
+from planc_vocabulary.phrases import first_few
 
 _MAX_LISTED = 6
 _HOW_TO_RECORD = (
@@ -153,9 +154,7 @@ def _services(names: Iterable[str]) -> str:
 
 
 def _some(items: Iterable[str]) -> str:
-    listed = list(dict.fromkeys(items))
-    more = f" and {len(listed) - _MAX_LISTED} more" if len(listed) > _MAX_LISTED else ""
-    return ", ".join(listed[:_MAX_LISTED]) + more
+    return first_few(dict.fromkeys(items), _MAX_LISTED)
 
 
 def secret_places(steps: Iterable[Step], variable: str) -> str:

@@ -30,6 +30,7 @@ from planc.optional.init.recording.traffic_filter import (
     reason_to_leave_out,
 )
 from planc_formats.optional.compose.stack import Stack
+from planc_vocabulary.phrases import first_few
 
 _CHROME = "WebInspector"
 _NAMED_HOSTS = 3
@@ -80,9 +81,8 @@ def _read_file(path: Path, finder: EntryPointFinder, notes: list[str]) -> list[_
         notes.append(f"{path.name} lacks the uploaded files of {uploads} of its writes")
     if others:
         # Hosts with writes come first, because one of them may belong to the application.
-        named = ", ".join(str(origin) for origin, _ in others.most_common(_NAMED_HOSTS))
-        more = f" and {len(others) - _NAMED_HOSTS} more" * (len(others) > _NAMED_HOSTS)
-        notes.append(f"left out of {path.name}: the requests to other hosts ({named}{more})")
+        named = first_few((str(origin) for origin, _ in others.most_common()), _NAMED_HOSTS)
+        notes.append(f"left out of {path.name}: the requests to other hosts ({named})")
     if creator == _CHROME and not any(_has_credentials(each.seen) for each in entries):
         notes.append(
             f"{path.name} has no cookies and no Authorization header, which Chrome removes by "

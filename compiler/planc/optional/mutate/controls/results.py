@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from planc_vocabulary.controls.conditions import control_labelled
+from planc_vocabulary.phrases import plural
 
 _NOTHING_APPLIED = (
     "no control was applied to any scenario, so nothing was tested; choose scenarios that run "
@@ -148,4 +149,4 @@ class Results:
             for result, number in self.counts.items()
             if number or result in (Result.DETECTED, Result.SURVIVED)
         ]
-        return f"{count} scenario{'' if count == 1 else 's'}: {', '.join(counts)}"
+        return f"{plural(count, 'scenario')}: {', '.join(counts)}"

@@ -22,7 +22,7 @@ from planc_runtime.checkers.linearizable.unique_values.element_lifetime_interval
     Lifetime,
     covering,
 )
-from planc_runtime.checkers.operation_formatting import plural
+from planc_vocabulary.phrases import plural
 
 
 def invalid_empty_take(

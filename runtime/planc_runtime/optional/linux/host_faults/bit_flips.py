@@ -13,6 +13,7 @@ from typing import NamedTuple
 from planc_runtime.backend_support.file_damage import PrivateFiles, Volumes, locate, matching_files
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import Placement
+from planc_vocabulary.phrases import first_few
 
 _MAX_SHOWN = 4
 _MAX_ATTEMPTS = 5
@@ -51,10 +52,11 @@ class BitFlipper:
             return skipped(
                 f"no file with content matches {pattern!r} in the data directory of {name}"
             )
-        positions = ", ".join(f"{f.file} byte {f.offset} bit {f.bit}" for f in flipped[:_MAX_SHOWN])
-        more = f" and {len(flipped) - _MAX_SHOWN} more" if len(flipped) > _MAX_SHOWN else ""
+        positions = first_few(
+            (f"{f.file} byte {f.offset} bit {f.bit}" for f in flipped), _MAX_SHOWN
+        )
         return installed(
-            f"{len(flipped)} bits flipped on {name} and read back: {positions}{more}",
+            f"{len(flipped)} bits flipped on {name} and read back: {positions}",
             flipped=[list(position) for position in flipped],
         )
 

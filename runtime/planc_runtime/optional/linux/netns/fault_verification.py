@@ -24,6 +24,7 @@ from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
 from planc_runtime.optional.linux.netns.bridge import Pair
 from planc_runtime.optional.linux.netns.link_rule_merging import shape_of
 from planc_runtime.optional.linux.netns.probe_socket import DISCARD_PORT
+from planc_vocabulary.phrases import plural
 
 if TYPE_CHECKING:
     from planc_runtime.optional.linux.netns.network import NetnsNetwork
@@ -159,7 +160,7 @@ def describe_arrivals(sent: int, lost: int) -> str:
     """Describe the result of probes. None are sent on links with another active fault."""
     if not sent:
         return "no probe was sent, because other faults are active"
-    return f"{sent - lost} probe{'s' if sent - lost != 1 else ''} arrived"
+    return f"{plural(sent - lost, 'probe')} arrived"
 
 
 def link_evidence(

@@ -24,6 +24,7 @@ from planc_host.source_snapshot import ABSENT, SourceSnapshot
 from planc_runtime.interfaces.setups import SharedSetup
 from planc_runtime.optional.backends.local.setups import packed_tree
 from planc_runtime.optional.backends.local.setups.store import Record, Store
+from planc_vocabulary.phrases import first_few
 
 _DAY = 86400
 _LISTED = 3
@@ -71,10 +72,9 @@ class ReplayCopy:
                 shutil.rmtree(folder, ignore_errors=True)
                 return None
         if edited := self._changed_since(record):
-            more = f" and {len(edited) - _LISTED} more" if len(edited) > _LISTED else ""
             self._setup.steps[0].remark(
                 f"this replay copied the `setup` of an earlier run, although "
-                f"{', '.join(edited[:_LISTED])}{more} changed since; if that changes the tables or "
+                f"{first_few(edited, _LISTED)} changed since; if that changes the tables or "
                 "other results of the `setup`, the verdict is about the old ones: "
                 f"replay after `rm {shlex.quote(str(self._store.path_of(self._key)))}`"
             )
