@@ -31,6 +31,8 @@ RECORDS_PROBES = 12
 """The first version whose history has the probes of a recovery, and the final reads of calls."""
 AWAITS_STARTS = 12
 """The first version in which a line waits for a node that was started again."""
+LOSES_ANSWERS = 12
+"""The first version in which a client can connect to a node whose answers a partition loses."""
 CURRENT = 12
 VERSIONS = range(FIRST, CURRENT + 1)
 SEED_ADVICE = f"write `simulator {CURRENT}` below it, or `simulator {FIRST}` to keep a saved run"

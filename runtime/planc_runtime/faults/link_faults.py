@@ -167,10 +167,15 @@ async def impair(
         def links_to(hosts: Collection[str]) -> Pairs:
             return _with_port(fault, pairs_to(fault, targets, hosts), ports)
 
+    rule = rule_for(fault.kind, targets.amounts)
+    if fault.kind == "partition_one_way" and not targets.sides[1]:
+        # Such a partition is meant to lose answers, which a request that is never sent cannot get.
+        rule = replace(rule, lets_connect=True)
+
     async def apply(pairs: Pairs) -> FaultHandle:
         if fault.kind == "flap":
             return await flap(impair_links, pairs, float(targets.amounts["period"]))
-        return await impair_links(pairs, rule_for(fault.kind, targets.amounts))
+        return await impair_links(pairs, rule)
 
     cutting = targets.all if fault.kind == "cut_mid_reply" else ()
     end_cuts = begin_cuts(topology, cutting, ports)
@@ -185,7 +190,7 @@ async def impair(
         return [CallbackHandle(replace(handle.evidence, effect=healed.effect))]
     if fault.kind == "cut_silently":
         return [handle]  # Later clients have only new connections.
-    cut, rule = Cut(), rule_for(fault.kind, targets.amounts)
+    cut = Cut()
     if rule.cut or rule.refuse or rule.loss >= 1:
         hidden = frozenset(host for link in links_to([_ANY_CLIENT]) for host in link)
         cut = Cut(pairs, hidden, fault.port)

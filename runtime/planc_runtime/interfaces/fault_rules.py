@@ -44,6 +44,8 @@ class LinkRule:
     cut_replies: bool = False
     """On the connections that the first host of each pair has accepted, a part of its next data
     arrives, followed by FIN. No other field is set."""
+    lets_connect: bool = False
+    """With `cut`: the SYN-ACK of a new connection passes, so that its request can be sent."""
 
 
 @dataclass(frozen=True, slots=True)

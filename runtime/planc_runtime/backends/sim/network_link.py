@@ -120,6 +120,7 @@ class Link:
         rules = [*whole._rules, *own]
         self.impaired = bool(rules)
         self.cut = any(rule.cut for rule in rules)
+        self.lets_connect = self.cut and all(rule.lets_connect for rule in rules if rule.cut)
         self.refuse = any(rule.refuse for rule in rules)
         self.delay = sum(rule.delay for rule in rules)
         self.jitter = sum(rule.jitter for rule in rules)

@@ -78,12 +78,14 @@ class Handshake:
             network.link(client.name, target.name).lane(0, self.port),
             network.link(target.name, client.name).lane(self.port, 0),
         )
-        reply_time = _arrival_time(reverse, self.loop.now)
+        flow = (network.seed, client.name, client.ports.next_ephemeral)
+        listener = target.ports.find("tcp", self.address, self.port, flow)
+        accepts = listener is not None and not forward.refuse
+        is_spared = accepts and reverse.lets_connect and self.loop.behaviour.loses_answers
+        reply_time = _arrival_time(reverse, self.loop.now, is_spared=is_spared)
         if reply_time is None:
             self.loop.kernel_at(max(retry, self.loop.now), self._send_syn, retry)
             return
-        flow = (network.seed, client.name, client.ports.next_ephemeral)
-        listener = target.ports.find("tcp", self.address, self.port, flow)
         if forward.refuse:
             forward.counts["refused"] += 1
         if listener is None or forward.refuse:
@@ -146,10 +148,13 @@ class Handshake:
         self.loop.at(max(when, self.loop.now), tell, (), self._gate.context, self._gate)
 
 
-def _arrival_time(link: Any, now: float) -> float | None:
-    """Return the arrival time of a single packet, or None if it is lost."""
+def _arrival_time(link: Any, now: float, *, is_spared: bool = False) -> float | None:
+    """Return the arrival time of a single packet, or None if it is lost.
+
+    A packet that `is_spared` passes a partition.
+    """
     link.counts["sent"] += 1
-    if link.cut or (link.lost and link.random.random() < link.lost):
+    if (link.cut and not is_spared) or (link.lost and link.random.random() < link.lost):
         link.lose()
         return None
     return now + float(link.latency(now, _HEADERS))

@@ -15,7 +15,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from planc_runtime.errors import CannotRun
-from planc_vocabulary.simulator_versions import CURRENT, VERSIONS
+from planc_vocabulary.simulator_versions import CURRENT, LOSES_ANSWERS, VERSIONS
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,6 +29,8 @@ class Behaviour:
     """A failed fsync drops dirty pages, and disk faults reach every call that writes or syncs."""
     blocking_retries: bool
     """Faults can end while a node's event loop is blocked in a retry loop."""
+    loses_answers: bool
+    """A partition from a node to the clients lets them connect."""
 
     @classmethod
     def of(cls, version: int) -> Behaviour:
@@ -38,4 +40,4 @@ class Behaviour:
                 f"there is no simulator {version}: the latest is {CURRENT}", help="update planc"
             )
         second = version >= 2
-        return cls(version, second, second, second, second)
+        return cls(version, second, second, second, second, version >= LOSES_ANSWERS)

@@ -157,6 +157,10 @@ class Bridge:
         """Start dropping the packets of the pairs in `add`, and stop for those in `remove`."""
         self.links.change("cut", map(self.key, add), map(self.key, remove))
 
+    def let_connect(self, add: Iterable[Pair], remove: Iterable[Pair]) -> None:
+        """Change the partitioned pairs whose SYN-ACKs pass."""
+        self.links.change("connecting", map(self.key, add), map(self.key, remove))
+
     def cut_packets(self) -> dict[Pair, int]:
         """Return the number of dropped packets for each partitioned pair."""
         ports = {host.port: host.name for host in self.hosts.values()}

@@ -97,7 +97,7 @@ async def hide_names(network: NetnsNetwork, node: str) -> LinkFaultHandle:
 
 def _apply(network: NetnsNetwork, changes: Changes) -> None:
     """Send only the changed rules to the netns server."""
-    for op in ("cut", "refuse"):
+    for op in ("lets_connect", "cut", "refuse"):
         add = [pair for pair, (old, new) in changes.items() if getattr(new, op) > getattr(old, op)]
         removed = [
             pair for pair, (old, new) in changes.items() if getattr(new, op) < getattr(old, op)

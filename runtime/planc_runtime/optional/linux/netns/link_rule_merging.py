@@ -46,8 +46,10 @@ class ActiveLinkRules:
 def total(rules: Iterable[LinkRule]) -> LinkRule:
     """Combine several rules into one. A reset is a one-time event and is not included."""
     active = list(rules)
+    cuts = [rule for rule in active if rule.cut]
     return LinkRule(
-        cut=any(rule.cut for rule in active),
+        cut=bool(cuts),
+        lets_connect=bool(cuts) and all(rule.lets_connect for rule in cuts),
         refuse=any(rule.refuse for rule in active),
         delay=sum(rule.delay for rule in active),
         jitter=sum(rule.jitter for rule in active),

@@ -1,8 +1,9 @@
 """The nftables table that filters every frame of the bridge once per outgoing port.
 
-It drops the frames of the pairs of ports in the set `cut`. It also drops what the switch delivers:
-marked frames, and the multicast frames of pairs in the set `led`. IGMP and MLD reports are dropped
-first and not counted, because they are not traffic of the system.
+It drops the frames of the pairs of ports in the set `cut`, except the SYN-ACKs of those that are
+also in the set `connecting`. It also drops what the switch delivers: marked frames, and the
+multicast frames of pairs in the set `led`. IGMP and MLD reports are dropped first and not counted,
+because they are not traffic of the system.
 
 Before any of that, the kernel adds both ends of each SYN and UDP datagram to the set `calls`.
 """
@@ -24,7 +25,7 @@ _CALL = struct.Struct("=I6s2x")
 class LinkTable(nftables.Table):
     def __init__(self, family: int) -> None:
         super().__init__(family, "planc_links")
-        for name in ("cut", "led"):
+        for name in ("cut", "connecting", "led"):
             self.add_set(name, 8)
         self._records_calls = True
         try:
@@ -50,10 +51,12 @@ class LinkTable(nftables.Table):
         self.add_chain(chain, hook, *rules[0], nftables.drop(), device=device)
         for rule in rules[1:]:
             self.add_rule(chain, *rule, nftables.drop())
+        spared = (*nftables.match_syn_ack(), *ports, nftables.lookup("connecting", register(0)))
         sender = nftables.payload(nftables.LINK_HEADER, 6, 6, register(2))
         record = (*ports, sender, nftables.insert("calls", register(1)))
         try:
             self.prepend_rules(chain, [(*match, *record) for match in _match_calls()])
+            self.prepend_rules(chain, [(*spared, nftables.accept())])
         except OSError:
             # Link faults must also work on a kernel that rejects these rules.
             self._records_calls = False

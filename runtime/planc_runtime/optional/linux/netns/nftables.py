@@ -145,11 +145,20 @@ def match_protocol(number: int) -> tuple[bytes, ...]:
 
 def match_syn() -> tuple[bytes, ...]:
     """Match the TCP segments that open a connection."""
+    return _match_handshake(b"\x02")
+
+
+def match_syn_ack() -> tuple[bytes, ...]:
+    """Match the TCP segments that accept a connection."""
+    return _match_handshake(b"\x12")
+
+
+def _match_handshake(flags: bytes) -> tuple[bytes, ...]:
     return (
         *match_protocol(6),
         payload(TRANSPORT_HEADER, 13, 1, register(0)),
         masked(register(0), b"\x12"),
-        equals(register(0), b"\x02"),
+        equals(register(0), flags),
     )
 
 

@@ -21,7 +21,13 @@ from planc_runtime.optional.linux.netns import ethernet_frames
 from planc_runtime.optional.linux.netns.fault_verification import PROBE_TIMEOUT, describe_links
 from planc_runtime.optional.linux.netns.link_fault_handle import LinkFaultHandle, inactive_handle
 from planc_runtime.optional.linux.netns.link_rule_merging import shape_of
-from planc_runtime.optional.linux.netns.port_filter import CUT_FROM, CUT_TO, REFUSED_TO, Entry
+from planc_runtime.optional.linux.netns.port_filter import (
+    ANSWERS_FROM,
+    CUT_FROM,
+    CUT_TO,
+    REFUSED_TO,
+    Entry,
+)
 from planc_runtime.optional.linux.netns.probe_socket import DISCARD_PORT
 from planc_runtime.optional.linux.netns.rpc_client import NetnsError
 
@@ -54,10 +60,11 @@ class _PortFault:
         self._number = next(FAULT_NUMBERS)
         self._links = [(a, b, ports.get(a), ports.get(b)) for a, b in sorted(pairs)]
         self._where = fault_effect_reports.on_port(describe_links(pairs), pairs, ports)
+        cut_from = ANSWERS_FROM if rule.lets_connect else CUT_FROM
         self._cuts: list[Entry] = [
             (name, a, b, port)
             for a, b, source_port, target_port in self._links
-            for name, port in ((CUT_FROM, source_port), (CUT_TO, target_port))
+            for name, port in ((cut_from, source_port), (CUT_TO, target_port))
             if port and rule.cut
         ]
         self._refusals: list[Entry] = [
@@ -143,10 +150,10 @@ class _PortFault:
 
     def _send_probe(self, entry: Entry) -> None:
         name, source, target, port = entry
-        network = self._network
+        network, is_from = self._network, name in (CUT_FROM, ANSWERS_FROM)
         packet = ethernet_frames.port_probe(
-            (network.address(source), port if name == CUT_FROM else DISCARD_PORT),
-            (network.address(target), DISCARD_PORT if name == CUT_FROM else port),
+            (network.address(source), port if is_from else DISCARD_PORT),
+            (network.address(target), DISCARD_PORT if is_from else port),
             syn=name == REFUSED_TO,
         )
         network.port_probes[entry] += 1

@@ -19,7 +19,9 @@ Entry = tuple[str, str, str, int]
 
 CUT_TO, CUT_FROM, REFUSED_TO = "cut_to", "cut_from", "refused_to"
 """The sets. `to` matches the destination port of a packet, and `from` its source port."""
-_PORT_OFFSETS = {CUT_TO: 2, CUT_FROM: 0, REFUSED_TO: 2}
+ANSWERS_FROM = "answers_from"
+"""A set like `CUT_FROM`, which lets SYN-ACKs pass."""
+_PORT_OFFSETS = {CUT_TO: 2, CUT_FROM: 0, ANSWERS_FROM: 0, REFUSED_TO: 2}
 _KEY = struct.Struct("!6s2xH2x")
 """The sender's MAC address and a port, each padded to whole registers."""
 _BEFORE_REFUSALS = -1
@@ -72,7 +74,13 @@ def _new_table() -> nftables.Table:
     )
     table.add_chain("input", nftables.LOCAL_IN, *first, priority=_BEFORE_REFUSALS)
     refusal = (*nftables.match_syn(), *_lookup(REFUSED_TO), nftables.reject_with_reset())
-    for rule in (*drops, refusal):
+    # No later rule concerns a SYN-ACK, except those that must spare it.
+    spared = (*nftables.match_syn_ack(), nftables.accept())
+    answers = (
+        (*nftables.match_protocol(protocol), *_lookup(ANSWERS_FROM), nftables.drop())
+        for protocol in (socket.IPPROTO_TCP, socket.IPPROTO_UDP)
+    )
+    for rule in (*drops, spared, *answers, refusal):
         table.add_rule("input", *rule)
     return table
 

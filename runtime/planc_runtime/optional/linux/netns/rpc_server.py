@@ -240,6 +240,9 @@ class NetnsServer:
         self._bridge.cut(add, remove)
         self._steering.cut([(a, b) for a, b in add], [(a, b) for a, b in remove])
 
+    def _do_lets_connect(self, add: list[Pair], remove: list[Pair]) -> None:
+        self._bridge.let_connect(add, remove)
+
     def _do_refuse(self, add: list[Pair], remove: list[Pair]) -> None:
         self._bridge.refuse(add, remove)
 

@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 _PROBE_TIMEOUT = 5.0
 """Seconds within which a probe must arrive, in addition to the delay of its link."""
 _PACKETS = ("drop", "duplicate", "reorder", "corrupt")
-_STREAM_FIELDS = ("cut", "refuse", "delay", "jitter", "rate")
+_STREAM_FIELDS = ("cut", "lets_connect", "refuse", "delay", "jitter", "rate")
 
 Changes = dict[Pair, tuple[LinkRule, LinkRule]]
 

@@ -30,6 +30,8 @@ class Link:
         off, refused) and datagrams (cut off).
         """
         self.cut = False
+        self.stops_connections = False
+        """Whether it is cut, and loses the answer to a SYN too."""
         self.refuse = False
         self._delay = 0.0
         self._jitter = 0.0
@@ -38,6 +40,7 @@ class Link:
     def set_rule(self, rule: dict[str, Any]) -> None:
         """Apply a new rule. Bytes that the previous rule held are delivered when they are due."""
         self.cut = bool(rule.get("cut"))
+        self.stops_connections = self.cut and not rule.get("lets_connect")
         self.refuse = bool(rule.get("refuse"))
         self._delay = rule.get("delay") or 0.0
         self._jitter = rule.get("jitter") or 0.0

@@ -69,7 +69,7 @@ class ProxyServer:
     def count_packet(self, source: int, target: int) -> None:
         """Count a refused connection or a dropped packet that a resolver reports."""
         forward, reverse = self._link(source, target), self._link(target, source)
-        if forward.cut or reverse.cut:
+        if forward.cut or reverse.stops_connections:
             (forward if forward.cut else reverse).counts["cut off"] += 1
         elif forward.refuse:
             forward.counts["refused"] += 1
@@ -114,7 +114,9 @@ class ProxyServer:
         forward, reverse = self._link(source, target), self._link(target, source)
         for (a, b, _), listener in self._listeners.items():
             if (a, b) == (source, target):
-                listener.set(silent=forward.cut or reverse.cut, refusing=forward.refuse)
+                listener.set(
+                    silent=forward.cut or reverse.stops_connections, refusing=forward.refuse
+                )
 
     def _serve(self, key: tuple[int, int, int], accepted: socket.socket) -> None:
         source, target, port = key

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, TypedDict
+from typing import Any, NotRequired, TypedDict
 
 from planc_runtime.optional.backends.kubernetes.agent.packet_queue import Packet
 from planc_runtime.optional.linux.netns.link_impairment import Link
@@ -29,6 +29,8 @@ class LinkEndSpec(TypedDict):
     fault_ports: Sequence[int | None] | None
     """For a fault on one port: its number at the source and at the target."""
     cut: bool
+    lets_connect: NotRequired[bool]
+    """See `LinkRule`."""
     refuse: bool
     shape: dict[str, Any] | None
     seed: str
@@ -51,6 +53,10 @@ class LinkEnd:
         return packet.ports is not None and (
             packet.ports[0] == wanted[0] or packet.ports[1] == wanted[1]
         )
+
+    def cuts(self, packet: Packet) -> bool:
+        is_spared = packet.is_syn_ack and self.spec.get("lets_connect", False)
+        return self.spec["cut"] and not is_spared and self.matches(packet)
 
     def shapes(self, packet: Packet) -> bool:
         """Return whether this end delays and drops a packet, which exactly one end must do.

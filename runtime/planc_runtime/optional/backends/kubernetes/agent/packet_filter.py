@@ -93,7 +93,7 @@ class PacketFilter:
             for end in ends:
                 end.link.queued -= 1
             current = self._by_peer.get((packet.outbound, packet.peer), ())
-            is_cut = any(end.spec["cut"] and end.matches(packet) for end in current)
+            is_cut = any(end.cuts(packet) for end in current)
             if in_queue:
                 (self._verdicts.drop if is_cut else self._verdicts.accept)(packet)
             elif not is_cut:
@@ -136,7 +136,7 @@ class PacketFilter:
             (self._verdicts.accept if forward else self._verdicts.drop)(packet)
             return
         ends = [end for end in ends if end.matches(packet)]
-        if cuts := [end for end in ends if end.spec["cut"]]:
+        if cuts := [end for end in ends if end.cuts(packet)]:
             for end in cuts:
                 end.link.counts["cut off"] += 1
             self._verdicts.drop(packet)

@@ -37,6 +37,7 @@ class Packet(NamedTuple):
     is_syn: bool
     hop_limit: int
     data: bytes
+    is_syn_ack: bool = False
 
 
 def parse_packet(id: int, outbound: bool, data: bytes) -> Packet:
@@ -52,9 +53,8 @@ def parse_packet(id: int, outbound: bool, data: bytes) -> Packet:
     has_ports = protocol in (socket.IPPROTO_TCP, socket.IPPROTO_UDP) and len(data) >= start + 4
     ports = struct.unpack_from("!HH", data, start) if has_ports else None
     flags = data[start + 13] if protocol == socket.IPPROTO_TCP and len(data) > start + 13 else 0
-    return Packet(
-        id, outbound, peer, protocol, ports, flags & _SYN_AND_ACK == _SYN, hop_limit, data
-    )
+    is_syn, is_syn_ack = flags & _SYN_AND_ACK == _SYN, flags & _SYN_AND_ACK == _SYN_AND_ACK
+    return Packet(id, outbound, peer, protocol, ports, is_syn, hop_limit, data, is_syn_ack)
 
 
 class PacketQueue:

@@ -89,6 +89,7 @@ def link_ends(
                     else (fault.ports.get(source), fault.ports.get(target))
                 ),
                 cut=fault.rule.cut,
+                lets_connect=fault.rule.lets_connect,
                 refuse=fault.rule.refuse,
                 shape=shape_of(fault.rule),
                 seed=f"{seed}/{fault.number}/{node}",
