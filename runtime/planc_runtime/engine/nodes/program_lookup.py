@@ -97,7 +97,8 @@ def _raise_missing(
         f"{noun_for(len(affected_services), 'service')} "
         f"{join_words(map(repr, affected_services))} "
         f"need{'s' * (len(affected_services) == 1)} "
-        f"{join_words(map(repr, missing))}, which {'is' if len(missing) == 1 else 'are'} not installed"
+        f"{join_words(map(repr, missing))}, "
+        f"which {'is' if len(missing) == 1 else 'are'} not installed"
     )
     hints = _install_hints(list(missing.values()), root)
     if os.environ.get(REQUIRE_SYSTEMS) == "1":
