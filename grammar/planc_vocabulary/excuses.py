@@ -41,6 +41,8 @@ class ExcuseRule:
         return Excused(self.name, count, self.line.format(count=counted, **details))
 
 
+# --- measures ---
+
 ABSENT_KEY = ExcuseRule(
     "absent key",
     "A 404 or 410 counts as served if the request names a key, and its operation has also "
@@ -49,13 +51,226 @@ ABSENT_KEY = ExcuseRule(
     "answer",
     "{count} with 404 counted as absent keys",
 )
+DECLINED_REQUEST = ExcuseRule(
+    "declined request",
+    "A conflict, a `fails when` or a redirect counts as served. The application has worked, and "
+    "has said no.",
+    "`expect goodput`",
+    "request",
+    "{count} that the application declined or redirected counted as served",
+)
+UNTIMED_REQUEST = ExcuseRule(
+    "untimed request",
+    "Latency leaves out aborted transactions, and connections that were refused during a fault "
+    "from which the service recovered. They have no response to time.",
+    "`expect availability`",
+    "request",
+    "the latency leaves out {count} with a refused connection or an aborted transaction",
+)
+SETTLING = ExcuseRule(
+    "settling",
+    "`outside faults` leaves out the first second after each fault, in which clients reconnect.",
+    "`after heal`",
+    "request",
+    "the measure leaves out {count} in the first second after a fault",
+)
+SHORT_OUTAGE = ExcuseRule(
+    "short outage",
+    "An outage of at most 0.5 s is no downtime. A single error would otherwise count as one.",
+    "`expect availability`",
+    "outage",
+    "{count} of at most 0.5 s, with {seconds:.2f} s in all, counted as no downtime",
+)
+CUT_OUTAGE = ExcuseRule(
+    "cut outage",
+    "`recovery` takes an outage to end when a later fault restarts a node, if the system had too "
+    "little time to recover by itself. The faults of a rolling restart follow each other so.",
+    "more time between the faults",
+    "outage",
+    "{outage}",
+)
+UNREAD_COUNTER = ExcuseRule(
+    "unread counter",
+    "planc cannot read what a process has counted between its last scrape and its end, as when it "
+    "exits by itself or stops slowly.",
+    "a shorter `every` in `metrics`",
+    "time",
+    "the counter was not read in the last moments of a process: {count}, for up to {seconds:.1f} s",
+)
+
+# --- flows ---
+
+FLOW_UNDER_FAULT = ExcuseRule(
+    "flow under a fault",
+    "A flow may miss a `within`, or stop before an `expect`, from the start of a fault until a "
+    "later flow gets through. planc runs its remaining reads and checks at the end.",
+    "`expect availability of FLOW during faults`",
+    "flow",
+    "{count} stopped during a fault or the recovery from it",
+)
+DECLINED_FLOW = ExcuseRule(
+    "declined flow",
+    "A flow may stop before an `expect` because the application declined a request, as with a "
+    "conflict or an absent key.",
+    "`expect goodput`",
+    "flow",
+    "{count} stopped early at a request that the application declined",
+)
+LIMITED_ERRORS = ExcuseRule(
+    "limited errors",
+    "A flow may miss a `within` or stop at an error if a limit on `availability` or `error rate` "
+    "counts it. Most flows must still get through.",
+    "`expect error rate == 0%`",
+    "flow",
+    "{count} stopped without a fault, which only the limit on errors judges",
+)
+RIVAL_FLOW = ExcuseRule(
+    "rival flow",
+    "A flow may not read its own value back if another operation changed its key meanwhile. That "
+    "excuses a missed `within`, and in the stress run also a false `expect`.",
+    "`expect history is linearizable`",
+    "flow",
+    "{count} failed while another operation changed the same key",
+)
+NOTHING_TO_TAKE = ExcuseRule(
+    "nothing to take",
+    "A flow may miss a `within` while it polls for a message or a lock, for which clients "
+    "compete. So may a flow that is a `read` of a key which does not exist.",
+    "`expect error rate == 0%`",
+    "flow",
+    "{count} polled in vain for a message, a lock or a key",
+)
+
+# --- checks of the data ---
+
 CATCH_UP = ExcuseRule(
     "catch-up",
     "Final reads that lack acknowledged data are repeated for 10 s, or 2 s on a single node. A "
     "replica may lag, and a restarted node may still be loading its data.",
     "`expect history is linearizable`",
     "round",
-    "acknowledged data was missing from {count} of final reads, for {seconds:.1f} s",
+    "acknowledged data was missing from the final reads for {seconds:.1f} s ({count})",
+)
+UNSUPPORTED_KEY = ExcuseRule(
+    "unsupported key",
+    "Writes to the extra keys of planc's load are not checked if the store has never held such a "
+    "key. An SQL `update` of a row that does not exist succeeds, and stores nothing.",
+    "a `write` that creates its key",
+    "acknowledged write",
+    "the check leaves out {count} to extra keys, which the store never held",
+)
+INTERRUPTED_TAKE = ExcuseRule(
+    "interrupted take",
+    "One message may be missing for each `dequeue` that a fault at a step has interrupted. That "
+    "request may have removed it.",
+    "a queue with acknowledgements",
+    "missing message",
+    "{count} counted as taken by a dequeue that a fault interrupted",
+)
+SKIPPED_MESSAGE = ExcuseRule(
+    "skipped message",
+    "A subscriber that has no position yet may miss messages while a fault makes it reconnect.",
+    "a message before the first fault",
+    "message",
+    "subscribers that had no position yet skipped {count} while they reconnected",
+)
+LOST_SUBSCRIBER = ExcuseRule(
+    "lost subscriber",
+    "The check of the recovery leaves out subscribers. Only a property or a measure judges whether "
+    "they reconnect.",
+    "`expect history is at-least-once`",
+    "subscriber",
+    "the check of the recovery leaves out {count} that could not reconnect: {error}",
+)
+SESSION_EXPIRY = ExcuseRule(
+    "session expiry",
+    "With `lease for ... per session`, a lock may pass to another owner without a release, half "
+    "of that time after a fault or the end of its client.",
+    "`lease for` without `per session`",
+    "lock",
+    "{count} passed to another owner without a release, when the holder's session may have expired",
+)
+UNREAD_BALANCE = ExcuseRule(
+    "unread balance",
+    "`bank-total` leaves out a read that is empty or has a balance that is no number. A replica "
+    "may not have the accounts yet.",
+    "`returns` with `or 0`",
+    "read",
+    "the check leaves out {count} without a number for each balance",
+)
+SLOW_READ_BACK = ExcuseRule(
+    "slow read-back",
+    "`appears` and `agrees with` accept a key that planc itself first read after the `within`. It "
+    "reads one key after another.",
+    "one query for all rows",
+    "check",
+    "reading every key took longer than the bound after `within`, so a check may have missed a "
+    "delay that ended before its key was read",
+)
+UNCOMPARED_FIELD = ExcuseRule(
+    "uncompared field",
+    "`agrees with` leaves out a field that only its first call returns, if the second selects its "
+    "fields or no request has supplied it. A link is such a field.",
+    "the calls in the other order",
+    "field",
+    "{count} not compared, because only the first call has them: {names}",
+)
+
+# --- faults and loads ---
+
+UNASKED_MAJORITY = ExcuseRule(
+    "unasked majority",
+    "`majority_serves` accepts a longer outage if no write that was sent late in the bound failed. "
+    "All clients may still be waiting for the node that is away.",
+    "a shorter `timeout` in the client",
+    "outage",
+    "no change was acknowledged for {seconds:.1f} s, but the load was not asking the majority "
+    "({count})",
+)
+SECOND_LOGIN = ExcuseRule(
+    "second login",
+    "A client with `auth call` logs in again after 401 or 403, because sessions expire.",
+    "a client without `auth call`",
+    "session",
+    "the client {client} logged in again after {count} got {answer}; {advice}",
+)
+STRESS_ERRORS = ExcuseRule(
+    "stress errors",
+    "A measure does not judge the errors of the stress run, unless only overlapping requests can "
+    "have caused them. A service may turn bursts away.",
+    "a higher `rate`",
+    "error",
+    "the stress run got {count} without a fault, which no measure judges; mostly {error}",
+)
+OVERRULED_STRESS = ExcuseRule(
+    "overruled stress",
+    "The declared run decides a condition that failed in the stress run while the service turned "
+    "bursts away, and what the stress run left open.",
+    "a higher `rate`",
+    "run",
+    "the declared run decided what the stress run could not{busy}: {because}",
+)
+SUITE_AS_LOAD = ExcuseRule(
+    "suite as load",
+    "A test command that runs as a load may fail during faults and the recovery from them.",
+    "`run` without a duration",
+    "execution",
+    "{suite} failed in {count} of {total:,} during or after faults; as load, only its recovery is "
+    "judged: {failure}",
+)
+FATAL_FAULT = ExcuseRule(
+    "fatal fault",
+    "A node may exit under a fault that can kill it, such as a full disk or damaged files.",
+    "`always all(nodes(CLUSTER).running)`",
+    "exit",
+    "{node} has exited, which a fault allows: {cause}",
+)
+UNREAD_CLOCK = ExcuseRule(
+    "unread clock",
+    "A shift of the wall clock needs no effect. A system that never reads that clock is immune.",
+    "`drift`",
+    "fault",
+    "{line}: `{fault}` had no effect, because no node read its wall clock",
 )
 LATE_WAIT = ExcuseRule(
     "late wait",
@@ -66,4 +281,5 @@ LATE_WAIT = ExcuseRule(
     "{subject} took {seconds:.1f} s instead of at most {bound:g} s, but {cause}",
 )
 
-EXCUSES = (ABSENT_KEY, CATCH_UP, LATE_WAIT)
+EXCUSES = tuple(each for each in list(globals().values()) if isinstance(each, ExcuseRule))
+"""All rows, in the order of this file."""

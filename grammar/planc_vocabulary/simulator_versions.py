@@ -33,6 +33,8 @@ AWAITS_STARTS = 12
 """The first version in which a line waits for a node that was started again."""
 LOSES_ANSWERS = 12
 """The first version in which a client can connect to a node whose answers a partition loses."""
+SCRAPES_AT_EDGES = 12
+"""The first version that reads the metrics before each run, and before a fault ends a process."""
 CURRENT = 12
 VERSIONS = range(FIRST, CURRENT + 1)
 SEED_ADVICE = f"write `simulator {CURRENT}` below it, or `simulator {FIRST}` to keep a saved run"

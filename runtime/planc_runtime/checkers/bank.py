@@ -14,8 +14,10 @@ from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.linearizable.container_models import number
 from planc_runtime.checkers.operation_formatting import describe, plural
+from planc_runtime.checkers.realtime_order import precedes
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
+from planc_vocabulary.excuses import UNREAD_BALANCE
 from planc_vocabulary.operation_verbs import names_of
 
 Read = tuple[Operation, list[float]]
@@ -60,7 +62,16 @@ def bank_total(history: History, *, options: Mapping[str, Any], budget: Budget) 
         )
     every = "adds" if len(full_reads) == 1 else "all add"
     measured = f"{plural(len(full_reads), 'read')} of {accounts} accounts {every} up to {total:g}"
-    return passed(expectation, measured, total=total, reads=len(full_reads))
+    verdict = passed(expectation, measured, total=total, reads=len(full_reads))
+    return verdict.excused_by(UNREAD_BALANCE.used(_count_unreadable(history, full_reads)))
+
+
+def _count_unreadable(history: History, full_reads: Sequence[Read]) -> int:
+    """Count the reads of all accounts that lack balances, although an earlier read had them."""
+    first, requests = full_reads[0][0], {_request(operation) for operation, _ in full_reads}
+    later = (o for o in history if o.outcome is Outcome.OK and precedes(first, o))
+    unreadable = (o for o in later if _only_reads(o) and not _balances(o))
+    return sum((o.f != "txn" or bool(o.value)) and _request(o) in requests for o in unreadable)
 
 
 def _full_reads(history: History) -> tuple[list[Read], int]:

@@ -57,6 +57,7 @@ from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from planc_runtime.history.operation import READS
 from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_vocabulary.excuses import UNSUPPORTED_KEY
 from planc_vocabulary.operation_verbs import names_of
 from planc_vocabulary.result_kinds import LOST
 
@@ -175,12 +176,20 @@ def no_acknowledged_write_lost(
             f"; {checked:,} could be checked, and the others had been overwritten before any read"
         )
     data = {"acknowledged": acknowledged, "judged": checked, "keys": len(keys), "lost": 0}
-    return Verdict(Result.PASSED, measured, wanted=_EXPECTATION, data=data)
+    unsupported = _unsupported_keys(history)
+    void = (o for o in history if unsupported and canonical(o.key) in unsupported)
+    unchecked = sum(o.outcome is Outcome.OK and o.f not in READS for o in void)
+    passed = Verdict(Result.PASSED, measured, wanted=_EXPECTATION, data=data)
+    return passed.excused_by(UNSUPPORTED_KEY.used(unchecked))
+
+
+def _unsupported_keys(history: History) -> set[Hashable]:
+    return {canonical(o.key) for o in history if o.reply_class is ReplyClass.VOID}
 
 
 def _by_key(history: History) -> dict[Hashable, _Key]:
     keys: dict[Hashable, _Key] = {}
-    unsupported = {canonical(o.key) for o in history if o.reply_class is ReplyClass.VOID}
+    unsupported = _unsupported_keys(history)
     deciding = {id(o) for o in without_repeated(history) if o.f == "final_read"}
     for operation in history:
         if operation.outcome is Outcome.FAIL or changed_nothing(operation):

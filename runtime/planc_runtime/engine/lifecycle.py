@@ -213,6 +213,8 @@ class Lifecycle:
                 await self.interpreter.explain_failed_step()
             raise
         await self.interpreter.end_body()
+        for revise in self.recorder.notes.provisional:
+            revise()
 
     async def _heal(self, *, completed: bool) -> None:
         """Heal all faults that are still active."""

@@ -43,7 +43,7 @@ from planc_runtime.faults.statement_completion_tracker import lasted_enough
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.exchange import RequestFailed
 from planc_runtime.plan.call_conditions import CallCondition
-from planc_runtime.plan.expr import describe
+from planc_runtime.plan.expr import Qualified, describe
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scope import Missing
 from planc_runtime.results.summary import PartSummary, Reason
@@ -496,6 +496,7 @@ class InvariantMonitor:
     violation: Sample | None = None
     violated_at: float = 0.0
     unknown: Sequence[str] = ()
+    qualified: Sequence[Qualified] = ()
     roles: dict[tuple[str, str], None] = field(default_factory=dict)
     quiet: bool | None = field(init=False)
 
@@ -619,6 +620,7 @@ class InvariantMonitor:
             sample = Sample(not self.wanted, [error.message])
         self._end_first_look()
         self.roles.update(dict.fromkeys(sample.roles))
+        self.qualified = sample.qualified or self.qualified
         if sample.holds is None:
             self.unknown = evidence(sample)
             self.unobserved += bool(sample.unknowns)
@@ -656,11 +658,14 @@ class InvariantMonitor:
             return Verdict(Result.INCONCLUSIVE, measured, wanted, self.unknown, data)
         if self.absences.doubt:
             return Verdict(Result.INCONCLUSIVE, self.absences.doubt, wanted, (), data)
+        if doubt := next((each.doubt for each in self.qualified if each.doubt), ""):
+            return Verdict(Result.INCONCLUSIVE, doubt, wanted, (), data, ResultKind.OVERLOAD)
         measured = f"true in all of {count}" if self.wanted else f"true in none of {count}"
         measured = "; ".join(
             filter(None, (measured, condition_observation_coverage.describe_visibility(sample)))
         )
         passed = Verdict(Result.PASSED, measured, wanted, (), data if sample else {})
+        passed = passed.excused_by(*(used for each in self.qualified for used in each.excuses))
         return require_seen_roles(
             passed, self.condition, self.roles, self.context, self.observations
         )

@@ -6,16 +6,21 @@ not exist, so it was served. A write needs no existing key, so it was not served
 A client with a wrong URL gets the same status every time. The status therefore means "absent" only
 where an operation of the same kind has also ended ok. With `fail on 404` the client records another
 class, and this module leaves the operation as it is.
+
+Only a request that names something can find it absent. A 404 for a fixed URL is an error.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_right
+from collections.abc import Sequence
 from dataclasses import replace
+from math import inf
 
 from planc_runtime.history.operation import READS, Operation, Outcome
+from planc_runtime.history.operation_kinds import FLOW, FLOW_PROCESS, kind_of
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
-from planc_vocabulary.operation_verbs import VERBS, canonical_verb
+from planc_vocabulary.operation_verbs import PERSISTENT_VERBS, VERBS, canonical_verb
 
 CREATING_VERBS = frozenset(
     {"write", "add", "append", "increment", "decrement", "enqueue", "push", "acquire"}
@@ -24,6 +29,7 @@ CREATING_VERBS = frozenset(
 """Verbs for which "absent" is no valid response."""
 READING_VERBS = frozenset({"read", "read_all", "contains", "dequeue", "pop", "watch"})
 """Verbs for which checkers take the value none to mean that nothing is there."""
+_TAKING_VERBS = frozenset({"dequeue", "pop"})
 _STORING_METHODS = ("POST", "PUT", "PATCH")
 
 
@@ -45,12 +51,62 @@ def with_absences(operations: list[Operation], *, as_data: bool = False) -> list
         return operations
     working = {_kind(o) for o in operations if o.outcome is Outcome.OK} - CREATING_VERBS
     routes = _Routes([] if as_data else operations)
+    nameless = set[int]() if as_data else nameless_404s(operations)
+
+    def is_absent(o: Operation) -> bool:
+        return _kind(o) in working and routes.exist(o) and id(o) not in nameless
+
     return [
-        _interpreted(o)
-        if _is_not_found(o, as_data) and _kind(o) in working and routes.exist(o)
-        else o
-        for o in operations
+        _interpreted(o) if _is_not_found(o, as_data) and is_absent(o) else o for o in operations
     ]
+
+
+def nameless_404s(operations: Sequence[Operation]) -> set[int]:
+    """Return the `id` of each operation that got 404 although it asked for nothing by name.
+
+    A request names something by an argument, and a flow by those of its last request. The next
+    message of a queue needs no name, and neither does the only register of a client.
+    """
+    suspects = [o for o in operations if _is_not_found(o) and _kind(o) not in _TAKING_VERBS]
+    if all(o.args for o in suspects):
+        return set()
+    last_requests, empty_until = _last_requests(operations), _empty_until(operations)
+    return {
+        id(o)
+        for o in suspects
+        if not (o.args or last_requests.get(id(o), o).args)
+        if not (_kind(o) in ("read", "delete") and o.invoked <= empty_until)
+    }
+
+
+def _last_requests(operations: Sequence[Operation]) -> dict[int, Operation]:
+    """Return the last request of each flow, by the flow's `id`."""
+    latest_flows, requests = dict[int, int](), dict[int, Operation]()
+    for each in operations:
+        if kind_of(each) == FLOW:
+            latest_flows[each.process] = id(each)
+        elif flow := latest_flows.get(each.extra.get(FLOW_PROCESS, -1)):
+            requests[flow] = each
+    return requests
+
+
+def _empty_until(operations: Sequence[Operation]) -> float:
+    """Return the time until which a register without a key may have no value."""
+    changes = [o for o in operations if _is_keyless_change(o)]
+    if not changes:
+        return -inf
+    if any(_kind(o) == "delete" for o in changes):
+        return inf
+    found = (o.completed for o in operations if not o.args and o.succeeded and _kind(o) == "read")
+    return min((at for at in found if at is not None), default=inf)
+
+
+def _is_keyless_change(operation: Operation) -> bool:
+    if (verb := _kind(operation)) not in PERSISTENT_VERBS:
+        return False
+    if operation.means is not None:
+        return operation.means.key is None
+    return len(operation.args) < len(VERBS[verb].roles) - (verb in ("increment", "decrement"))
 
 
 def is_assumed_absent(operation: Operation) -> bool:

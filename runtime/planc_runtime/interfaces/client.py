@@ -44,7 +44,7 @@ class Reply:
     def call_fields(self) -> dict[str, Any]:
         """The fields that a scenario can read of its call, beside the value."""
         ending = {"outcome": self.outcome.value, "error": self.error}
-        return {"latency": self.latency, **self.fields, **ending}
+        return {**self.fields, "latency": self.latency, **ending}
 
     @property
     def display_node(self) -> str | None:

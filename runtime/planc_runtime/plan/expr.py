@@ -25,6 +25,7 @@ from planc_runtime.plan.nodeset import NodeSet, TestedName, field_of
 from planc_runtime.plan.scope import Incomparable, Missing, NotObserved, Scope, response_name
 from planc_runtime.plan.sourcemap import assigned_name
 from planc_runtime.plan.value_formatting import show
+from planc_vocabulary.excuses import Excused
 from planc_vocabulary.scenario_facts import VALUE_FIELD
 
 
@@ -178,6 +179,15 @@ class Refuted:
     reason: str
 
 
+@dataclass(frozen=True, slots=True)
+class Qualified:
+    """A fetched value that is true, with what an invariant must add to its verdict."""
+
+    doubt: str = ""
+    """Why it supports no pass on this host."""
+    excuses: tuple[Excused, ...] = ()
+
+
 class AsyncExpr(Expr):
     """An expression whose value is fetched from the running system: `metric(n1, "heap")`."""
 
@@ -202,7 +212,7 @@ class AsyncExpr(Expr):
             raise Missing(f"{self.describe()} was not read: {advice}")
         if isinstance(found := scope.readings[id(self)], Missing):
             raise found
-        return False if isinstance(found, Refuted) else found
+        return isinstance(found, Qualified) if isinstance(found, Refuted | Qualified) else found
 
     def witness(self, scope: Scope) -> Iterator[str]:
         if isinstance(found := scope.readings.get(id(self)), Refuted):
@@ -268,15 +278,23 @@ class CallResult(NamedValue):
         return value_of(self.known, scope)
 
     def part(self, key: Any, scope: Scope) -> Any:
-        """Return a field of the value, falling back to the metadata."""
-        is_empty_list = isinstance(self.known, list) and not self.known
-        if self._has_value and not (is_empty_list and key in self.metadata):
-            try:
-                return field_of(value_of(self.known, scope), key)
-            except Missing:
-                if key not in self.metadata:
-                    raise
-        return field_of(self.metadata, key)
+        """Return a field of the value, or else of the metadata. `latency` is always planc's."""
+        value = value_of(self.known, scope) if self._has_value else None
+        if not isinstance(key, str) or key not in self.metadata:
+            return field_of(value if self._has_value else self.metadata, key)
+        own = field_of(self.metadata, key)
+        try:
+            returned = own if value is None or value == [] else field_of(value, key)
+        except Missing:
+            return own
+        if returned != own and (key == "latency" or type(returned) is type(own)):
+            name = self.describe()
+            meant = "the time that planc measured" if key == "latency" else "the value's field"
+            scope.warn(
+                f"both the response and its value have `{key}`, and `{name}.{key}` is {meant}; "
+                f"write `{name}.value.{key}` for the value's, or use `has {key}` for the response's"
+            )
+        return own if key == "latency" else returned
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -209,13 +209,21 @@ def test_a_wait_that_needed_its_extension_says_so(host):
     assert "not true after 1 s (only after " in promised.because
 
 
-def test_the_final_reads_wait_for_a_starved_store(host):
+def test_final_reads_that_need_the_extra_time_neither_pass_nor_fail(host):
     body = CHECKS["lost writes"][0]
 
     summary = host.run(body, "lags", "write", is_starved=True)
 
-    assert summary.verdict == "passed", summary.because
+    assert summary.verdict == "inconclusive", summary.because
+    assert summary.expectations[0].kind is ResultKind.OVERLOAD
     assert any("for missing data was extended" in each for each in summary.remarks)
+
+
+def test_a_recovery_in_the_extra_time_is_no_pass(host):
+    summary = host.run(f"tags serves-again\n {CRASH.format(2)}", "fails_for_long")
+
+    assert summary.verdict == "inconclusive", summary.because
+    assert [each.kind for each in summary.reasons] == [ResultKind.OVERLOAD]
 
 
 def test_latency_stays_inconclusive_beside_prompt_errors(host):
@@ -233,4 +241,5 @@ def test_a_heal_in_the_extension_does_not_pass_a_wait(host):
 def test_flows_that_errors_have_stopped_are_not_blamed_on_the_host(host):
     summary = host.run("run traffic for 2s", "fails", "order")
 
-    assert summary.expectations[0].kind is ResultKind.FLOWS_STOPPED, summary.because
+    kinds = [each.kind for each in summary.expectations]
+    assert kinds == [ResultKind.MISSED_DEADLINE, ResultKind.FLOWS_STOPPED], summary.because

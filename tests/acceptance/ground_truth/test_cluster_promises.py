@@ -2,6 +2,7 @@
 
 import pytest
 
+from .test_busy_host_law import Host
 from .test_partition_laws import DURABLE, ROUTES, summary_of
 
 pytestmark = pytest.mark.process
@@ -51,6 +52,40 @@ def test_a_fault_that_is_shorter_than_the_bound_gets_a_remark(tmp_path):
     run = "run traffic for 8s { at 1s partition n2 | others for 4s }"
     summary = summary_of(tmp_path, "needs_all_nodes", settings=MAJORITY, run=run)
     assert any("only a fault of more than 8 s" in each for each in summary.remarks)
+
+
+@pytest.mark.parametrize(
+    ("behaviour", "bound", "length"),
+    [("healthy", "600ms", "5s"), ("has_no_failover", "4s", "6s")],
+    ids=["the majority serves", "the fault ends"],
+)
+def test_an_outage_that_ends_in_the_extra_time_is_no_pass(
+    tmp_path, monkeypatch, behaviour, bound, length
+):
+    parts = {
+        "settings": f"stress off\nalways majority_serves(store, {bound})",
+        "run": f"run traffic for 10s {{ at 1s crash leader(store) for {length} }}",
+        "route": "any",
+        "load": "clients 6\nthink 10ms\ntimeout 50ms",
+    }
+    quiet = summary_of(tmp_path, behaviour, **parts)
+    Host(tmp_path, monkeypatch, behaviour)
+
+    busy = summary_of(tmp_path, behaviour, **parts)
+
+    assert quiet.verdict == "failed", quiet.because
+    [result] = (each for each in busy.expectations if "majority" in each.text)
+    assert result.result == "inconclusive", result.measured
+    assert "instead of at most" in result.measured
+
+
+def test_a_fault_that_outlasts_the_bound_while_all_clients_wait_is_no_pass(tmp_path):
+    settings = "stress off\nalways majority_serves(store, 4s)"
+    run = "run traffic for 10s { at 1s crash leader(store) for 6s }"
+
+    summary = summary_of(tmp_path, "has_no_failover", settings=settings, run=run)
+
+    assert summary.verdict == "inconclusive", summary.because
 
 
 def test_the_function_cannot_pass_without_having_watched(tmp_path):

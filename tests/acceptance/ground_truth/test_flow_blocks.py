@@ -59,7 +59,7 @@ CASES = {
     "all pages": (PAGES, "healthy", RUN, "passed", "true in 10 completed"),
     "a skipped page": (PAGES, "skips", RUN, "failed", "[1, 3]"),
     "a skipped page in a call": (PAGES, "skips", CALL, "failed", "[1, 3]"),
-    "endless pages": (PAGES, "endless", RUN, "inconclusive", "did not hold within 1 s"),
+    "endless pages": (PAGES, "endless", RUN, "failed", "did not hold within 1 s"),
     "a crash loses only cursors": (PAGES, "healthy", CRASH, "passed", "stopped before it"),
     "a crash loses the orders": (PAGES, "forgets", CRASH, "failed", "whose work was accepted"),
     "a round is resumed": (ROUNDS, "healthy", CRASH, "passed", "true each time"),

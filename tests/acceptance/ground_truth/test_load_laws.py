@@ -225,5 +225,5 @@ def test_the_errors_of_a_stress_run_are_quoted_without_secrets(tmp_path, monkeyp
 
     summary = Result(tmp_path, "healthy", WRITES, f"run traffic for 1s\n {MEASURES[0]}").summary
 
-    assert "mostly 500" in summary.remarks[0]
+    assert "mostly 500" in summary.excuses[0].text
     assert secret not in summary.model_dump_json()

@@ -252,7 +252,7 @@ def test_a_quota_that_the_declared_load_barely_exceeds(project: Path) -> None:
     summary = case.run(project).summary
 
     assert summary.verdict == "passed", report(case, summary)
-    assert any("a quota that is used up" in each for each in summary.remarks)
+    assert any("a quota that is used up" in each.text for each in summary.excuses)
 
 
 # --- law 4: the service works for a moment after the heal ---

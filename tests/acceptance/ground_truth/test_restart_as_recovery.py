@@ -63,5 +63,5 @@ def test_the_verdict(tmp_path, behaviour, restart, bound, verdict, is_mentioned)
     summary = run_plan(tmp_path, text, files={"web.py": SERVICE}).summary
 
     assert summary.verdict == verdict, summary.because
-    said = " ".join([summary.because, *summary.remarks])
+    said = " ".join([summary.because, *summary.caveats])
     assert ("ended only after crash" in said) == is_mentioned, said

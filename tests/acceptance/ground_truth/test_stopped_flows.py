@@ -22,11 +22,11 @@ TOLERANT = f"{RUN}\n expect availability >= 1%"
 
 CASES = {
     "all complete": ("healthy", RUN, "passed", "true in 30 completed `convert` flows"),
-    "most miss their deadline": ("stalls", RUN, "inconclusive", "[flows_stopped] 29 of 30"),
-    "a few miss their deadline": ("stalls_rarely", RUN, "inconclusive", "[flows_stopped] 3 of 30"),
+    "most miss their deadline": ("stalls", RUN, "failed", "[flows_stopped] 29 of 30"),
+    "a few miss their deadline": ("stalls_rarely", RUN, "failed", "missed by 3 of 30"),
     "errors": ("flaky", RUN, "inconclusive", "ended with 503"),
     "errors that the plan limits": ("flaky", TOLERANT, "passed", "3 stopped before it"),
-    "a limit does not excuse most flows": ("stalls", TOLERANT, "inconclusive", "[flows_stopped]"),
+    "a limit does not excuse most flows": ("stalls", TOLERANT, "failed", "[flows_stopped]"),
     "conflicts": ("declines", RUN, "passed", "10 stopped before it"),
     "errors after the expect": ("cannot_discard", RUN, "passed", "and 15 more"),
     "a slow recovery from a crash": ("warms_up", CRASH, "passed", "stopped before it"),

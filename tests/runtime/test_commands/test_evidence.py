@@ -49,7 +49,7 @@ def judge(project, verdict, text, command, *parts, **options):
     with mock.patch.object(control, "_MARGIN", 1.0 if "retries" in command else control._MARGIN):
         [summary] = ran(project, plan(command, *parts), **{"on": "local", **options})
     assert summary.verdict == verdict, summary.because
-    assert text in "".join((summary.because, *summary.remarks))
+    assert text in "".join((summary.because, *summary.caveats, *summary.remarks))
     return summary
 
 

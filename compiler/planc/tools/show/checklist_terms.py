@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping
 from enum import StrEnum
 from typing import NamedTuple
 
+from planc_vocabulary import excuses
 from planc_vocabulary.additions import ADDITIONS
-from planc_vocabulary.excuses import EXCUSES
 from planc_vocabulary.implied_checks import IMPLIED_CHECKS
 from planc_vocabulary.recovery_exemptions import EXEMPTIONS
 from planc_vocabulary.verdict_tags import VERDICT_TAGS, VerdictTag, verdict_tags_among
@@ -68,12 +68,7 @@ IDLE_FAULTS = Term(
     "With `allow idle-faults`, a scenario can pass although a fault had no effect.",
     "faults.md",
 )
-SESSION_EXPIRY = Term(
-    "session expiry",
-    "With `lease for ... per session`, a lock may pass to another owner without a release, half "
-    "of that time after a fault or the end of its client.",
-    "clients.md#lease-for",
-)
+SESSION_EXPIRY = Term(excuses.SESSION_EXPIRY.name, excuses.SESSION_EXPIRY.rule, "excuses.md")
 LESS_STRESS = Term(
     "no stress",
     "`stress off` removes the stress run, and so does a seed of an early simulator. On a system "
@@ -89,7 +84,7 @@ SKIPPED_BACKEND = Term(
 
 def all_terms() -> Iterator[Term]:
     yield from (NESTED_CHECK, ALLOWED_EXIT, KNOWN_BUG, ALLOWED_HARM)
-    yield from (IDLE_FAULTS, SESSION_EXPIRY, LESS_STRESS, SKIPPED_BACKEND)
+    yield from (IDLE_FAULTS, LESS_STRESS, SKIPPED_BACKEND)
     for check in IMPLIED_CHECKS:
         otherwise = "fails" if check.can_fail else "is inconclusive"
         text = f"planc checks this by itself: {check.rule}. Otherwise the scenario {otherwise}."
@@ -100,7 +95,7 @@ def all_terms() -> Iterator[Term]:
     for each in EXEMPTIONS:
         text = f"{each.condition} The check of the recovery then leaves out {each.scope}."
         yield Term(each.name, text, "recovery.md#when-recovery-is-not-checked")
-    for excuse in EXCUSES:
+    for excuse in excuses.EXCUSES:
         text = f"{excuse.rule} A stricter test uses {excuse.stricter}."
         yield Term(excuse.name, text, "excuses.md")
     yield from _terms_of_tags(VERDICT_TAGS)

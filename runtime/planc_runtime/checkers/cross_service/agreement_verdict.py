@@ -15,6 +15,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
 from planc_runtime.history.witness import Witness
 from planc_runtime.plan.value_formatting import show
+from planc_vocabulary.excuses import UNCOMPARED_FIELD
 from planc_vocabulary.result_kinds import UNREADABLE, ResultKind
 
 _LISTED = 200
@@ -101,7 +102,8 @@ def agreement_verdict(
     measured += f"; not compared, because only the first call has them: {names}"
     data = {"ignored_fields": ignored}
     if not required:
-        return Verdict(Result.PASSED, measured, data=data)
+        excused = UNCOMPARED_FIELD.used(len(ignored), names=names)
+        return Verdict(Result.PASSED, measured, data=data, excuses=[excused])
     quoted = ", ".join(map(show, sorted(required)))
     measured += (
         "; if they must agree, swap the calls; "

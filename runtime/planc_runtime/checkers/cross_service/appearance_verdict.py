@@ -18,7 +18,6 @@ from planc_runtime.checkers.cross_service.appearances import (
 )
 from planc_runtime.checkers.cross_service.evidence import operation_line
 from planc_runtime.checkers.cross_service.id_shapes import similar_rows
-from planc_runtime.checkers.cross_service.remarks import SLOW_PASS
 from planc_runtime.checkers.cross_service.repeats_across_restarts import repeats_across, unspanned
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.operation_formatting import plural, value_text
@@ -26,6 +25,7 @@ from planc_runtime.checkers.witnesses import at_edge_of_loss, witness_of
 from planc_runtime.history.operation import Outcome
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
 from planc_runtime.history.witness import Witness
+from planc_vocabulary.excuses import SLOW_READ_BACK
 from planc_vocabulary.result_kinds import DUPLICATED, UNREADABLE, ResultKind
 
 _FIRST = 6
@@ -114,9 +114,9 @@ def appearance_verdict(
     if findings.other_rows:
         other = plural(len(findings.other_rows), "other row")
         measured += f"; ignored {other}" if findings.unexplained else f", which may explain {other}"
-    remarks = [SLOW_PASS] if findings.late else []
     data = {"acknowledged": findings.required}
-    return Verdict(Result.PASSED, measured, data=data, remarks=remarks)
+    passed = Verdict(Result.PASSED, measured, data=data)
+    return passed.excused_by(SLOW_READ_BACK.used(int(bool(findings.late))))
 
 
 def _unmatchable(requests: Sequence[Request], rows: Sequence[Any]) -> Verdict:

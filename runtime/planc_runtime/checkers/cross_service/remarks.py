@@ -10,11 +10,6 @@ from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import FaultWindow
 
-SLOW_PASS = (
-    "reading every key took longer than the bound after `within`, so a check may have missed a "
-    "delay that ended before its key was read"
-)
-
 
 class Effect(NamedTuple):
     """Whether a source showed the effect of an operation with an unknown outcome."""

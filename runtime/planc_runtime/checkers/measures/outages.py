@@ -28,6 +28,7 @@ from planc_runtime.checkers.measures.stream_outages import stream_outages
 from planc_runtime.checkers.operation_formatting import plural, seconds
 from planc_runtime.history import FaultWindow, History, Intervals, Operation, Timeline, WindowKind
 from planc_runtime.interfaces.unit_formatting import show
+from planc_vocabulary.excuses import CUT_OUTAGE, SHORT_OUTAGE
 from planc_vocabulary.result_kinds import PERIOD
 
 _RUN_LONGER = "let the load run longer after the last fault"
@@ -110,7 +111,11 @@ def recovery(
     if (unproven := next((each for each in hidden if each.had_time), None)) and bounds.high < inf:
         return replace(measured, within=Bounds(bounds.low, inf), reason=unproven.describe())
     # Faults that follow each other closely, as in a rolling restart, are no mistake of the plan.
-    return replace(measured, remarks=[each.describe() for each in hidden[:1]])
+    if not hidden:
+        return measured
+    return replace(
+        measured, excuse=(CUT_OUTAGE.used(len(hidden), outage=hidden[0].describe()), inf)
+    )
 
 
 def _recovery(
@@ -225,11 +230,27 @@ def downtime(
     longest = max(observed, key=lambda outage: outage.length, default=None)
     data = {PERIOD: [longest.start, longest.end]} if longest else {}
     found = Measurement(total, "s", len(operations), lines or [quiet], data=data)
+    if short := _short_outages(overall, spans):
+        length = sum(outage.length for outage in short)
+        found = replace(
+            found, excuse=(SHORT_OUTAGE.used(len(short), seconds=length), high + length)
+        )
     if ongoing is not None:
         return found.widened(Bounds(low, inf), _not_recovered(ongoing))
     outlasted = any(outage.end > timeline.end and outage.length > GRACE for outage in possible)
     reason = f"an outage outlasted the load; {_RUN_LONGER}" if outlasted else _TOO_SPARSE
     return found.widened(Bounds(low, high), reason)
+
+
+def _short_outages(service: Service, spans: Intervals) -> list[Outage]:
+    """Return the outages of at most GRACE in which a request was not served."""
+    outages, end = list[Outage](), -inf
+    for each in service.operations:
+        is_new = not each.served and each.intended > end and spans.contains(each.intended)
+        if is_new and (outage := service.outage_at(each.intended)):
+            outages.append(outage)
+            end = outage.end
+    return [outage for outage in outages if outage.length <= GRACE]
 
 
 def _clipped(outage: Outage, end: float) -> Outage:
@@ -264,4 +285,5 @@ def availability_over_time(
         unit="ratio",
         data={**down.data, "downtime": down.value, "seconds": spans.duration},
         within=Bounds(least, most),
+        excuse=down.excuse and (down.excuse[0], max(0.0, 1 - down.excuse[1] / spans.duration)),
     )

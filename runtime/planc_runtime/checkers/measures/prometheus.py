@@ -3,14 +3,15 @@ and mean.
 
 The engine scrapes each node repeatedly during a scenario. Counters are cumulative, so nothing is
 lost between two scrapes, but they reset when the process restarts. As in Prometheus, a decrease is
-treated as a reset, and the new value counts in full. A series that first appears between two
+treated as a reset, and the new value counts in full. A value that is no lower after a restart may
+have been restored or counted again, so the increase is an interval. A series that appears between
 scrapes, such as `errors_total{code="500"}`, has risen from zero. A series that disappears and
 returns continues from its last value, unless the node was restarted. NaN is not an observation. A
 failed scrape is a gap and never a zero: `increase` spans it, and `rate` excludes its time.
 
-Nothing is extrapolated. The value at a window's edge is the first scrape at or after the edge. The
-engine scrapes at every fault and mark, so the error is at most the duration of one scrape. After a
-gap, the last scrape before the edge is used instead.
+Nothing is extrapolated. A window begins with the scrape that is nearest to its start, and ends with
+the first at or after its end. The engine scrapes at every run, fault and mark, so the error is at
+most the duration of one scrape. After a gap, the last scrape before the edge is used instead.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from __future__ import annotations
 import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import pairwise
 
@@ -26,11 +27,19 @@ from planc_runtime.checkers.measures.measurement import Measurement, no_measurem
 from planc_runtime.checkers.operation_formatting import plural, seconds
 from planc_runtime.history import Intervals
 from planc_runtime.interfaces.unit_formatting import show
+from planc_vocabulary.excuses import UNREAD_COUNTER
 
-STATS = ("increase", "rate", "max", "min", "mean")
+_OF_COUNTERS = ("increase", "rate")
+STATS = (*_OF_COUNTERS, "max", "min", "mean")
 _MAX_POINTS = 500
 """The maximum number of points per node that a verdict stores for the chart."""
 _MAX_STEPS = 3
+_JUST_READ = 0.1
+"""The seconds before the end of a process within which a scrape counts as its last word."""
+_MAY_BE_RESET = (
+    "the counter was no lower after a restart, so it was either restored or reset; measure each "
+    "side of the restart between two marks"
+)
 
 
 @dataclass(frozen=True)
@@ -47,6 +56,8 @@ class ScrapedMetric:
     """The indices of the scrapes that follow a failed scrape."""
     restarted: frozenset[int] = frozenset()
     """The indices of the first scrapes after a restart of the node."""
+    endings: Sequence[tuple[float, float]] = ()
+    """For each process that has ended, its last scrape and the time at which it was found gone."""
 
     @cached_property
     def rises(self) -> list[float]:
@@ -61,6 +72,18 @@ class ScrapedMetric:
                 elif at in self.restarted:
                     last = 0.0
         return rises
+
+    def carried_over(self, at: int) -> float:
+        """Return what a rise lacks if a restart has reset the series that did not decrease."""
+        if at not in self.restarted:
+            return 0.0
+        carried = 0.0
+        for values in self.series:
+            since = max((each for each in self.restarted if each < at), default=0)
+            known = [e for e in values[since:at] if e is not None and math.isfinite(e)]
+            if known and known[-1] <= (values[at] or 0.0):
+                carried += known[-1]
+        return carried
 
     @property
     def is_nan(self) -> bool:
@@ -82,13 +105,17 @@ class ScrapedMetric:
     def steps(self, start: float, end: float) -> Iterator[tuple[int, float]]:
         """Yield the index of each scrape in a window except the first, with its increase."""
         first = bisect_left(self.moments, start)
-        if first == len(self.moments) or (first and first in self.behind_gap):
+        if first == len(self.moments) or (first and self._prefers_previous(first, start)):
             first -= 1
         last = bisect_left(self.moments, end)
         if last == len(self.moments) or last in self.behind_gap:
             last = bisect_right(self.moments, end) - 1
         for at in range(max(first, 0) + 1, last + 1):
             yield at, self.rises[at]
+
+    def _prefers_previous(self, at: int, start: float) -> bool:
+        is_nearer = start - self.moments[at - 1] < self.moments[at] - start
+        return is_nearer or at in self.behind_gap
 
     def inside(self, spans: Intervals) -> list[tuple[float, float]]:
         """Return the readings within some spans of time, as (moment, value)."""
@@ -108,7 +135,7 @@ def of_metric(
     for an unknown statistic.
     """
     unit = unit_of(name, stat)
-    if stat in ("increase", "rate") and any(scraped.is_infinite for scraped in nodes.values()):
+    if stat in _OF_COUNTERS and any(scraped.is_infinite for scraped in nodes.values()):
         return no_measurement(unit, f"{name} was infinite, so it has no {stat}: use `max` or `min`")
     found: dict[str, float] = {}
     lines: list[str] = []
@@ -132,7 +159,25 @@ def of_metric(
         "nodes": found,
         "series": {node: _downsample(scraped) for node, scraped in nodes.items()},
     }
-    return Measurement(max(found.values()), unit, count, lines, data=data, each=found)
+    measured = Measurement(max(found.values()), unit, count, lines, data=data, each=found)
+    return _across_restarts(measured, stat, nodes, spans) if stat in _OF_COUNTERS else measured
+
+
+def _across_restarts(
+    measured: Measurement, stat: str, nodes: Mapping[str, ScrapedMetric], spans: Intervals
+) -> Measurement:
+    """Add to the measurement of a counter what its restarts leave unknown."""
+    bounds, unread = {}, []
+    for node, value in measured.each.items():
+        scraped = nodes[node]
+        steps = (at for start, end in spans.spans for at, _ in scraped.steps(start, end))
+        if carried := sum(map(scraped.carried_over, steps)):
+            seconds_measured = spans.duration if stat == "rate" and spans.duration else 1.0
+            bounds[node] = value, value + carried / seconds_measured
+        gaps = (gone - read for read, gone in scraped.endings if spans.touches(read, gone))
+        unread += (each for each in gaps if each > _JUST_READ)
+    excuse = (UNREAD_COUNTER.used(len(unread), seconds=max(unread)), math.inf) if unread else None
+    return replace(measured, bounds=bounds, reason=_MAY_BE_RESET if bounds else "", excuse=excuse)
 
 
 def _value(stat: str, scraped: ScrapedMetric, spans: Intervals) -> float | None:

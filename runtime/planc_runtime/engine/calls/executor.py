@@ -140,9 +140,9 @@ class CallExecutor:
         values = await self._values(args)
         reply = await self._step(client, operation, values, on, origin, location)
         if must and not (reply.succeeded or is_submitted(client.operations[operation], reply)):
-            stored = self.absent_keys.was_stored
-            if is_not_found(client, operation, reply) and not stored(client, operation, values):
-                self.assume_absent(client, operation, reply)
+            is_missing = is_not_found(client, operation, reply)
+            if is_missing and self.absent_keys.may_be_absent(client, operation, values):
+                self.absent_keys.excuse(client, operation, reply)
                 return reply
             message = (
                 f"{client.name}.{operation} ended {reply.outcome.value}{_failure_details(reply)}"

@@ -13,12 +13,15 @@ from typing import Any
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Client
+from planc_vocabulary.excuses import ABSENT_KEY
+from planc_vocabulary.operation_verbs import PERSISTENT_VERBS
 
 
 def is_not_found(client: Client, name: str, reply: Reply) -> bool:
@@ -30,7 +33,8 @@ def is_not_found(client: Client, name: str, reply: Reply) -> bool:
 class AbsentKeys:
     """Tracker of the reads that have succeeded in a scenario, and of those assumed to work."""
 
-    def __init__(self, oplog: OperationLog, phases: RunPhases) -> None:
+    def __init__(self, oplog: OperationLog, phases: RunPhases, recorder: Recorder) -> None:
+        self._recorder = recorder
         self._oplog = oplog
         self._phases = phases
         self._working: set[tuple[Client, str]] = set()
@@ -70,11 +74,26 @@ class AbsentKeys:
         """Record that the scenario continued as if this reply meant "absent"."""
         self._assumed.setdefault((client, name), reply.fields.get("status", reply.error))
 
-    def was_stored(self, client: Client, name: str, args: Sequence[Any]) -> bool:
-        """Return whether the last call that changed the key of this read stored a value."""
+    def excuse(self, client: Client, name: str, reply: Reply) -> None:
+        """Record that a `call` which must succeed went on after this reply."""
+        self.assume(client, name, reply)
+        excuses = self._recorder.summary.excuses
+        earlier = sum(each.count for each in excuses if each.name == ABSENT_KEY.name)
+        excuses[:] = (each for each in excuses if each.name != ABSENT_KEY.name)
+        excuses.append(ABSENT_KEY.used(earlier + 1))
+
+    def may_be_absent(self, client: Client, name: str, args: Sequence[Any]) -> bool:
+        """Return whether a read names something that no call has stored a value in."""
+        if not args:
+            # It names the client's only register, until it has found a value there.
+            verbs = [
+                each.meaning.verb for each in client.operations.values() if each.meaning.key is None
+            ]
+            is_empty = "delete" in verbs or not self.is_proven(client, name)
+            return is_empty and any(verb in PERSISTENT_VERBS for verb in verbs)
         place = client.operations[name].meaning.key
         if place is None:
-            return False
+            return True
         key = canonical(args[place])
         changes = [
             change
@@ -86,7 +105,7 @@ class AbsentKeys:
             and not changed_nothing(change)
         ]
         last = max(reversed(changes), key=lambda change: change.invoked, default=None)
-        return last is not None and last.outcome is Outcome.OK and last.f in ("write", "cas")
+        return last is None or last.outcome is not Outcome.OK or last.f not in ("write", "cas")
 
     def inconclusive_reasons(self) -> Iterator[str]:
         """Yield a reason for each read that was assumed to work but never succeeded."""

@@ -13,7 +13,6 @@ from dataclasses import dataclass, field
 from math import inf
 from typing import NamedTuple
 
-from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.clients.login_session import Session
 from planc_runtime.engine.clients.sent_operations import only_reads, sent_operations
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -23,6 +22,7 @@ from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.entities import Client
 from planc_runtime.results.summary import FaultSummary, Reason
+from planc_vocabulary.excuses import SECOND_LOGIN, Excused
 from planc_vocabulary.faults import CLOCK_SHIFTS, HEALED_BY_START
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.result_kinds import ResultKind, Routine
@@ -106,17 +106,16 @@ class SecondLogins:
                     yield Reason(kind=ResultKind.SESSION_LOST, line=restart.line, text=text)
                     break
 
-    def remarks(self, *, had_faults: bool) -> Iterator[str]:
+    def excuses(self) -> Iterator[Excused]:
         rejected = Counter(each.client.name for each in self._rejections)
         shared = {e.client.name for e in self._rejections if e.client.token and e.client.token.once}
         for client, count in rejected.items():
-            sessions = plural(count, "session")
             answer = "401, 403 or the login page" if client in shared else "401 or 403"
-            yield Routine(
-                f"the client {client} logged in again after {sessions} got {answer}; {_ADVICE}"
-            )
+            yield SECOND_LOGIN.used(count, client=client, answer=answer, advice=_ADVICE)
+
+    def remarks(self, *, had_faults: bool) -> Iterator[str]:
         if had_faults:
-            for client in sorted(self._reconnected - rejected.keys()):
+            for client in sorted(self._reconnected - {e.client.name for e in self._rejections}):
                 yield Routine(
                     f"the client {client} logged in again for a new connection; {_ADVICE}"
                 )

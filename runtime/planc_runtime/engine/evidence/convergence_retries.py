@@ -18,6 +18,8 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.history.verdict import Result, Verdict
+from planc_vocabulary.excuses import CATCH_UP
+from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.simulator_versions import CONFIRMS
 
 CONVERGENCE = 10.0
@@ -35,10 +37,11 @@ _READ_GAP = 0.03
 
 async def retries(
     topology: Topology, extender: WaitExtender, seconds: float | None = None
-) -> AsyncIterator[None]:
+) -> AsyncIterator[str]:
     """Yield after growing pauses, until the time for convergence is over.
 
-    A busy host extends that time by what it has taken away.
+    A busy host extends that time by what it has taken away. In the extra time, which can confirm a
+    failure but supports no pass, the value says how busy the host was. Before that it is empty.
     """
     if seconds is None:
         seconds = CONVERGENCE if len(topology.nodes()) > 1 else _SINGLE_NODE
@@ -48,7 +51,7 @@ async def retries(
     while now() < deadline - _FIRST_PAUSE / 2:
         await asyncio.sleep(min(pause, deadline - now()))
         pause = min(2 * pause, _LONGEST_PAUSE)
-        yield
+        yield ""
     if cause := extender.overload.explain_delay(since):
         patience = extender.patience(since, seconds)
         extender.summary.remarks.append(
@@ -56,7 +59,7 @@ async def retries(
         )
         while not patience.is_over(now()):
             await asyncio.sleep(pause)
-            yield
+            yield cause
 
 
 class CatchUp(NamedTuple):
@@ -66,11 +69,18 @@ class CatchUp(NamedTuple):
     relapses: int
     """How often a bad read followed a good one."""
     is_replicated: bool
+    bad_rounds: int = 0
+    delay: str = ""
+    """How busy the host was, if the reads were good only in the extra time."""
 
     def added_to(self, verdict: Verdict) -> Verdict:
         if verdict.result is not Result.FAILED:
             lag = f"the first final reads were behind, and caught up after {self.seconds:.1f} s"
-            return replace(verdict, measured=f"{verdict.measured}; {lag}")
+            verdict = replace(verdict, measured=f"{verdict.measured}; {lag}")
+            if self.delay:
+                measured, kind = f"{verdict.measured}, but {self.delay}", ResultKind.OVERLOAD
+                return replace(verdict, result=Result.INCONCLUSIVE, measured=measured, kind=kind)
+            return verdict.excused_by(CATCH_UP.used(self.bad_rounds, seconds=self.seconds))
         evidence = list(verdict.evidence)
         if self.relapses:
             evidence.append("some repeated reads were good, but a bad one followed each time")
@@ -124,9 +134,10 @@ class Convergence:
     ) -> CatchUp:
         """Repeat bad reads until a series is good. Both functions read, and say if it is good."""
         now, nodes = self.topology.world.now, len(self.topology.nodes())
-        began, relapses = now(), 0
+        began, relapses, rounds = now(), 0, 0
         turns = max(_GOOD_READS, nodes) if is_at_least(CONFIRMS, self.final_reads.config) else 0
-        async for _ in retries(self.topology, self.extender):
+        async for delay in retries(self.topology, self.extender):
+            rounds += 1
             if not await repeat():
                 continue
             good_after = now() - began
@@ -136,10 +147,7 @@ class Convergence:
                     relapses += 1
                     break
             else:
-                self.extender.summary.remarks.append(
-                    f"acknowledged data was missing from the final reads for {good_after:.1f} s"
-                )
-                return CatchUp(good_after, relapses, is_replicated=nodes > 1)
+                return CatchUp(good_after, relapses, nodes > 1, rounds, delay)
         return CatchUp(now() - began, relapses, is_replicated=nodes > 1)
 
     def _suspect_keys(self, verdict: Verdict) -> set[Hashable]:

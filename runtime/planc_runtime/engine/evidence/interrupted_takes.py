@@ -17,6 +17,7 @@ from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_vocabulary.excuses import INTERRUPTED_TAKE
 
 
 def are_accounted_for(history: History, moments: Sequence[float]) -> bool:
@@ -55,7 +56,8 @@ def unless_interrupted(verdict: Verdict, history: History, moments: Sequence[flo
         f"{plural(verdict.data['acknowledged'] - count, 'acknowledged message')} delivered, "
         f"and {count} taken by a dequeue that a fault interrupted"
     )
-    return replace(verdict, result=Result.PASSED, measured=measured)
+    passed = replace(verdict, result=Result.PASSED, measured=measured)
+    return passed.excused_by(INTERRUPTED_TAKE.used(count))
 
 
 def _is_of(take: Operation, put: Operation, queue: Channel) -> bool:

@@ -26,8 +26,10 @@ from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Client, Operation, Workload
 from planc_runtime.plan.library_loader import declared
+from planc_runtime.results.summary import Reason
 from planc_runtime.workloads.operation_generator import explicit_meaning
 from planc_vocabulary.additions import Added
+from planc_vocabulary.result_kinds import ResultKind
 
 _DRAIN_TIMEOUT = 120.0
 """Seconds after which draining stops even if a queue still delivers messages."""
@@ -70,12 +72,19 @@ class QueueDrain:
         if are_accounted_for(self.oplog.history, self.faults.at_steps()):
             return
         # A message may be delayed, wait for its redelivery, or be on another node.
-        async for _ in retries(self.topology, self.extender, CONVERGENCE):
+        earlier_delay = ""
+        async for delay in retries(self.topology, self.extender, CONVERGENCE):
             incomplete = [
                 (queue, consumer) for queue, consumer in self._queues() if queue.missing()
             ]
             if not incomplete or are_accounted_for(self.oplog.history, self.faults.at_steps()):
+                if earlier_delay:
+                    text = f"messages arrived only after {CONVERGENCE:g} s, but {earlier_delay}"
+                    self.extender.summary.reasons.append(
+                        Reason(kind=ResultKind.OVERLOAD, text=text)
+                    )
                 return
+            earlier_delay = delay
             used = [node for _, e in incomplete for node in self.topology.nodes_of(e.cluster)]
             if dead := self.topology.all_dead(used):
                 remark = f"the wait for missing messages ended early, because {dead}"

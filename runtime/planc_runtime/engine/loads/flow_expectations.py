@@ -7,7 +7,7 @@ that the defect has hit. A pass therefore needs an explanation for them.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Container, Iterable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from planc_runtime.checkers.operation_formatting import plural
@@ -16,6 +16,7 @@ from planc_runtime.engine.clients.flow_remainder import can_be_examined
 from planc_runtime.engine.overload.prompt_errors import prompt_errors
 from planc_runtime.engine.state.fault_periods import Period, fault_periods, overlaps_any
 from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.history.http_not_found import nameless_404s
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import (
     EXPECT,
@@ -31,26 +32,31 @@ from planc_runtime.interfaces.reply_class import DECLINED, UNANSWERED, ReplyClas
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.flows import Flow, FlowExpect, FlowWhen
+from planc_vocabulary.excuses import DECLINED_FLOW, FLOW_UNDER_FAULT, LIMITED_ERRORS
 from planc_vocabulary.result_kinds import ResultKind
 
-_HARMLESS = DECLINED | {
-    ReplyClass.NOT_FOUND,
-    ReplyClass.ABORTED,
-    ReplyClass.SHED,
-    ReplyClass.DROPPED,
-    ReplyClass.VIOLATED,
-}
-"""The ends of a flow that a healthy service causes, or that another `expect` reports."""
+_DECLINED = DECLINED | {ReplyClass.NOT_FOUND, ReplyClass.ABORTED, ReplyClass.SHED}
+"""The ends of a flow that a healthy service causes."""
+_JUDGED_ELSEWHERE = frozenset({ReplyClass.DROPPED, ReplyClass.VIOLATED})
+"""The ends that the check of planc's own pace or another `expect` reports."""
 _NOT_LISTENING = frozenset({ReplyClass.CONNECTION_REFUSED, ReplyClass.UNREACHABLE})
+IsLimited = Callable[[Operation], bool]
+"""Says whether a limit on errors judges a flow that has stopped."""
 ALL_TOO_SLOW = "all_too_slow"
 """The key in a verdict's data that says that only slowness has stopped the flows."""
 
 
-def flow_checks(workload: Workload) -> Iterator[tuple[str, FlowExpect]]:
-    """Yield each `expect` of the flows in a workload's mix, with the name of its flow."""
+def sent_flows(workload: Workload) -> Iterator[tuple[str, Flow]]:
+    """Yield each flow in a workload's mix, with its name."""
     for name, operation in workload.client.operations.items():
         if isinstance(operation.action, Flow) and (not workload.mix or workload.mix.get(name)):
-            yield from ((name, s) for s in operation.action.steps if isinstance(s, FlowExpect))
+            yield name, operation.action
+
+
+def flow_checks(workload: Workload) -> Iterator[tuple[str, FlowExpect]]:
+    """Yield each `expect` of the flows in a workload's mix, with the name of its flow."""
+    for name, flow in sent_flows(workload):
+        yield from ((name, step) for step in flow.steps if isinstance(step, FlowExpect))
 
 
 def flows_of(
@@ -80,13 +86,9 @@ def flow_verdict(
     flows: Sequence[Operation],
     operations: Sequence[Operation],
     faults: Sequence[Period],
-    *,
-    limits_errors: bool,
+    is_limited: IsLimited,
 ) -> Verdict:
-    """Return the verdict on one `expect` of a flow, over some flows among the operations.
-
-    `limits_errors` is true if the scenario has one of the `ERROR_MEASURES`.
-    """
+    """Return the verdict on one `expect` of a flow, over some flows among the operations."""
     wanted = describe(check.condition)
     flow = workload.client.operations[name].action
     assert isinstance(flow, Flow)
@@ -100,7 +102,7 @@ def flow_verdict(
             f"in the first, {first.extra[WITNESS]}"
         )
         # The diagram has one lane for each client, in which a flow would cover its requests.
-        proof = _requests_of(first, operations) or [first]
+        proof = own_requests(first, operations) or [first]
         return violated(wanted, measured, proof, culprits={proof[-1].index}, mark="wrong")
     completed = sum(o.succeeded for o in flows)
     if not completed:
@@ -109,19 +111,22 @@ def flow_verdict(
     before = {each for each in range(len(flow.steps)) if position in flow.reachable(each)}
     reached = [o for o in flows if _has_passed(o, before)]
     stopped = [o for o in flows if not _has_passed(o, before)]
-    unexplained = _unexplained(stopped, reached, faults)
+    lost = [o for o in stopped if o.reply_class not in _JUDGED_ELSEWHERE]
+    nameless = nameless_404s(operations)
+    errors = [o for o in lost if o.reply_class not in _DECLINED or id(o) in nameless]
+    unexplained = _unexplained(errors, reached, faults)
     data = {"reached": len(reached), "stopped": len(stopped), "unexplained": len(unexplained)}
-    if len(unexplained) > (len(reached) if limits_errors else 0):
-        first = unexplained[0]
+    if unjudged := beyond_limits(unexplained, len(reached), is_limited):
+        first = unjudged[0]
         measured = (
-            f"{len(unexplained):,} of {plural(len(flows), f'`{name}` flow')} stopped before this "
+            f"{len(unjudged):,} of {plural(len(flows), f'`{name}` flow')} stopped before this "
             f"`expect` although no fault was active; the first ended with {first.error}"
         )
         advice = (
             "if the service may do that, raise the flow's `within` or the client's `timeout`, or "
             "state how often with `expect availability >= ...`"
         )
-        if prompt_errors(list(operations)).isdisjoint(o.index for o in unexplained):
+        if prompt_errors(list(operations)).isdisjoint(o.index for o in unjudged):
             data[ALL_TOO_SLOW] = True
         verdict = inconclusive(wanted, measured, **data)
         return replace(verdict, evidence=[advice], kind=ResultKind.FLOWS_STOPPED)
@@ -139,7 +144,18 @@ def flow_verdict(
             measured += f" and {len(reached) - completed:,} more"
     if stopped:
         measured += f"; {len(stopped):,} stopped before it"
-    return passed(wanted, measured, **data)
+    return passed(wanted, measured, **data).excused_by(
+        DECLINED_FLOW.used(len(lost) - len(errors)),
+        FLOW_UNDER_FAULT.used(len(errors) - len(unexplained)),
+        LIMITED_ERRORS.used(len(unexplained)),
+    )
+
+
+def beyond_limits(
+    stopped: Sequence[Operation], through: int, is_limited: IsLimited
+) -> Sequence[Operation]:
+    """Return the stopped flows that no limit on errors excuses. It never excuses most flows."""
+    return stopped if len(stopped) > through else [o for o in stopped if not is_limited(o)]
 
 
 def _may_be_skipped(flow: Flow, position: int, flows: Sequence[Operation]) -> bool:
@@ -160,7 +176,7 @@ def _has_passed(flow: Operation, before: Container[int]) -> bool:
 def _unexplained(
     stopped: Sequence[Operation], reached: Sequence[Operation], faults: Sequence[Period]
 ) -> list[Operation]:
-    """Return the flows whose end neither a fault nor a deliberate refusal explains.
+    """Return the flows whose end no fault explains.
 
     A fault explains errors until the system has recovered, which the next successful flow shows.
     Without such a flow, it explains only that a node is not listening yet.
@@ -176,13 +192,12 @@ def _unexplained(
     return [
         o
         for o in stopped
-        if o.reply_class not in _HARMLESS
-        and not overlaps_any(o.invoked, o.completed or o.invoked, periods)
+        if not overlaps_any(o.invoked, o.completed or o.invoked, periods)
         and not (o.reply_class in _NOT_LISTENING and any(at <= o.invoked for at in unrecovered))
     ]
 
 
-def _requests_of(flow: Operation, operations: Sequence[Operation]) -> list[Operation]:
+def own_requests(flow: Operation, operations: Sequence[Operation]) -> list[Operation]:
     return [
         o
         for o in operations

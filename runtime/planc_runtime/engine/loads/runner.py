@@ -14,15 +14,10 @@ from planc_host.system_calls.processes import FORKS_ANY_WORK
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
-from planc_runtime.engine.control_hooks import ControlHooks, FlowCheck
+from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.loads.aim import Aim
 from planc_runtime.engine.loads.flow_expectations import (
-    ALL_TOO_SLOW,
-    are_judged_later,
-    flow_checks,
-    flow_verdict,
-    flows_of,
-    with_same_flows,
+    sent_flows,
 )
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.load_spec_builder import load_spec
@@ -35,17 +30,13 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.engine.state.fault_periods import fault_periods
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.engine.state.run_notes import Claim
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.version_switches import aligns_loads, is_at_least, seeks_conditions
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.backend import CanExec, SeedsHosts
-from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.value_range_checks import check_limit
@@ -54,8 +45,6 @@ from planc_runtime.workloads.operation_generator import OperationGenerator
 from planc_runtime.workloads.spec import LoadSpec
 from planc_vocabulary import limits
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
-from planc_vocabulary.measures import ERROR_MEASURES
-from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run, has_sides
 from planc_vocabulary.simulator_versions import BOTH_SIDES, CONFIRMS
 
@@ -92,58 +81,27 @@ class LoadRunner:
             self.faults,
             self.controls,
             self.client_factory,
+            self.recorder.summary,
             self.config.declaration.facts.delivery_limit,
             self.recovery_watcher if seeks_conditions(self.config) else None,
         ).subscribed(workloads)
 
     def check_flows(self, workloads: Sequence[Workload], since: float) -> None:
-        """Record the verdicts on the `expect` steps of the flows that have run since a time."""
-        for workload in workloads:
-            for name, check in flow_checks(workload):
-                operations = [o for o in self.oplog.history if o.invoked >= since]
-                if self.config.run is Run.STRESS:
-                    operations = self._without_disturbed(workload, name, workloads, operations)
-                self.recorder.record_claim(check.location, Claim.INVARIANT)
-                limited = not ERROR_MEASURES.isdisjoint(self.config.declaration.facts.measures)
-                periods = fault_periods(self.faults)
-                flows = flows_of([workload], name, operations)
-                if are_judged_later(workload, flows, self.faults):
-                    # `InterruptedFlows` looks at their work.
-                    alike = with_same_flows(workload, self.phases.workloads)
-                    flows += [o for o in flows_of(alike, name, self.oplog.history) if o.succeeded]
-                verdict = flow_verdict(
-                    workload, name, check, flows, operations, periods, limits_errors=limited
-                )
-                if verdict.data.get(ALL_TOO_SLOW) and (delay := self.overload.explain_delay(since)):
-                    measured = f"{verdict.measured}, but {delay}"
-                    verdict = replace(verdict, measured=measured, kind=ResultKind.OVERLOAD)
-                with self.controls.check(check.location, FlowCheck(workload, name, check)):
-                    self.recorder.record_expectation(check.location, verdict.wanted, verdict)
+        """Record the verdicts on the steps of the flows that have run since a time."""
+        if any(any(sent_flows(each)) for each in workloads):
+            from planc_runtime.engine.loads.flow_judge import FlowJudge
 
-    def _without_disturbed(
-        self,
-        workload: Workload,
-        name: str,
-        workloads: Sequence[Workload],
-        operations: list[Operation],
-    ) -> list[Operation]:
-        from planc_runtime.engine.loads.rival_flows import disturbed_flows
-
-        disturbed, notes = (
-            disturbed_flows(workload, name, workloads, operations),
-            self.recorder.notes,
-        )
-        notes.is_partial |= bool(disturbed)
-        wrong = sum(
-            o.reply_class is ReplyClass.VIOLATED for o in operations if o.index in disturbed
-        )
-        remark = (
-            f"no race on one key is judged by an `expect` of `{name}`, which may read back its own "
-            f"value; one was false in {wrong:,} flows that the stress run made overlap on a key"
-        )
-        if wrong and remark not in notes.remarks:
-            notes.remarks.append(remark)
-        return [o for o in operations if o.index not in disturbed]
+            FlowJudge(
+                self.config,
+                self.recorder,
+                self.oplog,
+                self.phases,
+                self.faults,
+                self.overload,
+                self.controls,
+                workloads,
+                since,
+            ).record_verdicts()
 
     async def drive_workload(
         self,

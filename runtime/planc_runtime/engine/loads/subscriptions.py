@@ -35,7 +35,9 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Subscribers, Workload
 from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary import limits
+from planc_vocabulary.excuses import LOST_SUBSCRIBER, SKIPPED_MESSAGE
 from planc_vocabulary.operation_semantics import Meaning
 
 PATIENCE = 10.0
@@ -131,6 +133,7 @@ class SubscriptionRunner:
     faults: ActiveFaults
     controls: ControlHooks
     client_factory: ClientFactory
+    summary: ScenarioSummary
     delivery_limit: float
     """Seconds that the plan allows a delivery to take. No message is lost before they are over."""
     recovery_watcher: RecoveryWatcher | None = None
@@ -160,6 +163,7 @@ class SubscriptionRunner:
                     yield
                 await self._drain(members)
                 found = self._subscriptions()
+                self._record_excuses(members, found)
                 for member, task in zip(members, tasks, strict=True):
                     self._end(member, found[member.journal.process])
                     task.cancel()
@@ -252,6 +256,19 @@ class SubscriptionRunner:
             member.journal.record(END, None, None, _INTERRUPTED, error_class=lost)
         else:
             member.journal.record(END, None, None, member.doubt)
+
+    def _record_excuses(self, members: Sequence[_Member], found: dict[int, Subscription]) -> None:
+        skipped, errors = 0, []
+        for member in members:
+            subscription = found[member.journal.process]
+            if subscription.since < inf and not self._was_interrupted(member, subscription):
+                skipped += len(subscription.skipped())
+            if subscription.missing() and member.subscriber.error is not None:
+                errors.append(member.subscriber.error)
+        if skipped:
+            self.summary.add_excuse(SKIPPED_MESSAGE.used(skipped))
+        if errors:
+            self.summary.add_excuse(LOST_SUBSCRIBER.used(len(errors), error=errors[0]))
 
     def _was_interrupted(self, member: _Member, subscription: Subscription) -> bool:
         """Return whether a subscriber skipped messages for which no fault or move accounts."""

@@ -24,6 +24,7 @@ from planc_runtime.plan.expr import (
     Expr,
     Field,
     NamedValue,
+    Qualified,
     prefetch,
     subexpressions,
     value_of,
@@ -68,6 +69,8 @@ class Sample:
     quotes: Sequence[Quote] = ()
     calls: Sequence[CallOutcome] = ()
     """The outcomes of the calls that the condition has made."""
+    qualified: Sequence[Qualified] = ()
+    """The values that were true only with a doubt or an excuse."""
     follows_false: bool = False
     """True if the wait that has ended with this sample has seen the condition false."""
     down: Sequence[str] = ()
@@ -141,6 +144,8 @@ async def sample_condition(
         raise CannotRun(sample.mistake.as_error_of_plan, help=sample.mistake.help)
     quotes = quotes_in(condition, scope)
     calls = [each for each in scope.readings.values() if isinstance(each, CallOutcome)]
+    if qualified := [each for each in scope.readings.values() if isinstance(each, Qualified)]:
+        sample = replace(sample, qualified=qualified)
     return replace(sample, quotes=quotes, calls=calls) if quotes or calls else sample
 
 

@@ -16,9 +16,10 @@ from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.reply_class import in_plain_words
 from planc_runtime.plan.actions import Fault
-from planc_runtime.plan.expr import Refuted
+from planc_runtime.plan.expr import Qualified, Refuted
 from planc_runtime.plan.scope import Missing, NotObserved
 from planc_runtime.results.summary import Reason
+from planc_vocabulary.excuses import UNASKED_MAJORITY, Excused
 from planc_vocabulary.faults import DAMAGING, FREEZING, HEALED_BY_START
 from planc_vocabulary.operation_verbs import READING_VERBS
 from planc_vocabulary.result_kinds import ResultKind
@@ -54,6 +55,9 @@ class _Absence:
     def names(self) -> str:
         return ", ".join(sorted(node.display_name for node in self.away))
 
+    def describe(self, seconds: float) -> str:
+        return f"no change was acknowledged for {seconds:.1f} s without {self.names}"
+
 
 class MajorityService:
     """Follows the load on one cluster, and remembers the first outage that exceeds a bound."""
@@ -71,13 +75,15 @@ class MajorityService:
         self._phases = extender.phases
         self._absence: _Absence | None = None
         self._violation: Refuted | None = None
+        self._doubt = ""
+        self._unasked_outages: list[float] = []
         self._watched_load: float | None = None
         self._unread = len(oplog.history)
         self._in_flight: list[Operation] = []
         oplog.is_watched = True
         faults.before_ending_statement.append(self._await_decision)
 
-    def read(self) -> bool | Refuted:
+    def read(self) -> Qualified | Refuted:
         if self._watched_load != self._phases.load_since:
             self._watched_load = self._phases.load_since
             self._end_absence()
@@ -88,7 +94,12 @@ class MajorityService:
         if self._oplog.forked:
             raise NotObserved("the load runs in other processes; move the `always` before `run`")
         self._update()
-        return self._violation or True
+        return self._violation or Qualified(self._doubt, self._excuses())
+
+    def _excuses(self) -> tuple[Excused, ...]:
+        if not (outages := self._unasked_outages):
+            return ()
+        return (UNASKED_MAJORITY.used(len(outages), seconds=max(outages)),)
 
     async def _await_decision(self) -> None:
         """A fault that ends before the majority has served would leave the promise untested."""
@@ -127,6 +138,7 @@ class MajorityService:
             elif is_change(normalized := normalize_operation(operation)):
                 is_late = operation.invoked >= absence.silent_since + _LATE_SHARE * self._bound
                 if operation.node not in away and needed_consent(normalized):
+                    self._end_outage(absence, operation.completed or self._phases.now())
                     absence.served_at = self._phases.now()
                     absence.asked.clear()
                 elif is_late and (not operation.served or operation.node in away):
@@ -134,25 +146,52 @@ class MajorityService:
                 if operation.error and not operation.served and operation.node not in away:
                     absence.last_failure = operation
 
-    def _decide(self, absence: _Absence, seconds: float) -> None:
+    def _end_outage(self, absence: _Absence, now: float) -> None:
+        """Judge an outage that has outlasted the bound, but ended while planc was still waiting.
+
+        The extra time on a busy host can confirm a failure, but it supports no pass.
+        """
+        since = absence.silent_since
+        if (seconds := now - since) <= self._bound or absence.is_decided:
+            return
+        if not self._was_asked(absence):
+            self._unasked_outages.append(seconds)
+        elif self._extender.patience(since, self._bound).is_over(now):
+            self._decide(absence, seconds)
+        else:
+            delay = self._extender.overload.describe_delay(since)
+            missed = (
+                f"{absence.describe(seconds)} instead of at most {self._bound:g} s, but {delay}"
+            )
+            self._doubt = self._doubt or missed
+
+    def _able(self, absence: _Absence) -> list[ClusterNode]:
+        """Return the nodes of the majority that can serve a change."""
         majority = [node for node in self._nodes if node.starts and node not in absence.away]
         has_roles = any("leader" in node.service.roles for node in majority)
-        able = [node for node in majority if node.role == "leader"] if has_roles else majority
-        outage = f"no change was acknowledged for {seconds:.1f} s without {absence.names}"
-        was_asked = None in absence.asked or absence.asked >= {node.name for node in able}
-        was_asked &= bool(absence.asked)
+        return [node for node in majority if node.role == "leader"] if has_roles else majority
+
+    def _was_asked(self, absence: _Absence) -> bool:
+        able = {node.name for node in self._able(absence)}
+        return bool(absence.asked) and (None in absence.asked or absence.asked >= able)
+
+    def _decide(self, absence: _Absence, seconds: float) -> None:
+        outage, was_asked = absence.describe(seconds), self._was_asked(absence)
         absence.is_decided = was_asked or seconds >= _LONGEST_WAIT * self._bound
         if not absence.is_decided:
             return
         if was_asked:
-            details = [outage, "" if able else "none of the other nodes leads"]
+            details = [outage, "" if self._able(absence) else "none of the other nodes leads"]
             if (failed := absence.last_failure) is not None:
                 details.append(f"the last error: {in_plain_words(failed.error or '')}")
             self._violation = Refuted("; ".join(filter(None, details)))
             self._phases.majority_outages[self._violation.reason] = MajorityOutage(
                 self._phases.now(), self._nodes[0].cluster, failed
             )
-            return
+        else:
+            self._report_unasked(outage)
+
+    def _report_unasked(self, outage: str) -> None:
         text = f"the load sent no change to a node of the majority that could serve it: {outage}"
         self._extender.summary.reasons.append(Reason(kind=ResultKind.NODE_NOT_ASKED, text=text))
 
@@ -160,7 +199,12 @@ class MajorityService:
         absence, self._absence = self._absence, None
         if absence is None or absence.is_decided:
             return
-        if (seconds := self._phases.now() - absence.silent_since) >= _NOTABLE:
+        seconds = self._phases.now() - absence.silent_since
+        if seconds > self._bound and self._was_asked(absence):
+            self._end_outage(absence, self._phases.now())
+        elif seconds > self._bound:
+            self._report_unasked(absence.describe(seconds))
+        elif seconds >= _NOTABLE:
             self._extender.summary.remarks.append(
                 f"no change was acknowledged in the last {seconds:.1f} s without {absence.names}; "
                 f"only a fault of more than {self._bound:g} s shows whether the majority serves"

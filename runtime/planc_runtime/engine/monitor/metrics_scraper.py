@@ -12,6 +12,7 @@ import contextlib
 import zlib
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 from itertools import takewhile
 
 from planc_runtime.backends.catalog import traits_of
@@ -34,19 +35,25 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.notifier import Notifier
+from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import StepFailed
+from planc_runtime.interfaces.node import NodeState
+from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.requests import Command, Http, Python
 from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.undecodable_body import Undecodable
 from planc_vocabulary.additions import Added
+from planc_vocabulary.faults import HEALED_BY_START, VERSION_CHANGES
+from planc_vocabulary.simulator_versions import SCRAPES_AT_EDGES
 
 REQUIRED_BY = "of_metric"
 DEFAULT_INTERVAL = 1.0
 """The default number of seconds between two scrapes."""
 SCRAPE_TIMEOUT = 2.0
 """The timeout of a scrape in seconds. A slower scrape is a gap in the series."""
+_EDGE_TIMEOUT = 0.25
 _GZIP = 31
 """The value of zlib's `wbits` for the gzip format, whose members can be concatenated."""
 _MAX_BYTES = 32 * 1024 * 1024
@@ -61,6 +68,7 @@ class Reading:
     reason: str = ""
     incarnation: int = 0
     """The number of times that the node had been started."""
+    is_down: bool = False
 
     @property
     def text(self) -> str:
@@ -99,11 +107,14 @@ class MetricsScraper:
         self._probe_clients: dict[ClusterNode, ProbeClient] = {}
         self._readings: dict[ClusterNode, Readings] = {}
 
+    @cached_property
+    def _is_required(self) -> bool:
+        is_used = REQUIRED_BY in requirements_of(self.config.declaration.body).words
+        return is_used and not self.config.omits_measures
+
     def watch(self, nodes: Iterable[ClusterNode]) -> None:
         """Start scraping the nodes that are not being scraped yet."""
-        required = REQUIRED_BY in requirements_of(self.config.declaration.body).words
-        options = self.config.options
-        required &= not self.config.omits_measures
+        options, required = self.config.options, self._is_required
         # Nobody reads the pages of such a run. On `sim`, the requests are part of a seed's run.
         if options.verdict_only and not traits_of(options.backend).simulated and not required:
             return
@@ -116,6 +127,19 @@ class MetricsScraper:
     async def scrape(self, nodes: Iterable[ClusterNode]) -> None:
         """Scrape some nodes now, so that an expectation sees current values."""
         await asyncio.gather(*(self._scrape(node) for node in nodes if node in self._readings))
+
+    async def before_fault(self, fault: Fault) -> None:
+        """Read the counters that a fault is about to reset."""
+        if fault.kind in HEALED_BY_START | VERSION_CHANGES:
+            await self.catch_up()
+
+    async def catch_up(self) -> None:
+        """Read what the nodes have counted so far, if a measure will need it."""
+        if self._is_required and is_at_least(SCRAPES_AT_EDGES, self.config):
+            # A node that is paused or cut off must not hold up the plan.
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(_EDGE_TIMEOUT):
+                    await self.scrape([node for node in self._readings if node.running])
 
     async def close(self) -> None:
         for task in self._tasks.values():
@@ -201,7 +225,8 @@ class MetricsScraper:
                 raise ProbeFailed(f"it is {node.state.value}")
             page = zlib.compress((await self.page(node)).encode(), 1, _GZIP)
         except (ProbeFailed, Missing, OSError) as failure:
-            readings.add(Reading(moment, None, str(failure)))
+            is_down = node.state not in (NodeState.RUNNING, NodeState.PAUSED)
+            readings.add(Reading(moment, None, str(failure), node.starts, is_down))
             return
         # An extra scrape may have overtaken a scheduled one.
         if not readings.all or readings.all[-1].moment < moment:
@@ -278,4 +303,18 @@ def _scraped(readings: list[Reading], values: list[dict[Labels, float]]) -> Scra
     rows = [[shown.get(key) for shown in values] for key in keys]
     starts = [reading.incarnation for reading in readings if reading.page is not None]
     restarted = {at for at in range(1, len(starts)) if starts[at] != starts[at - 1]}
-    return ScrapedMetric(moments, rows, frozenset(after_gap), frozenset(restarted))
+    return ScrapedMetric(
+        moments, rows, frozenset(after_gap), frozenset(restarted), _endings(readings)
+    )
+
+
+def _endings(readings: list[Reading]) -> list[tuple[float, float]]:
+    """See `ScrapedMetric.endings`."""
+    endings, last = [], None
+    for each in readings:
+        if last is not None and (each.is_down or each.incarnation != last.incarnation):
+            endings.append((last.moment, each.moment))
+            last = None
+        if each.page is not None:
+            last = each
+    return endings

@@ -20,7 +20,7 @@ from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import CountsConnections, CrashesChildren
-from planc_runtime.plan.expr import Refuted
+from planc_runtime.plan.expr import Qualified, Refuted
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.scope import Missing, NodeDown
 
@@ -75,7 +75,7 @@ class ValueReaders:
             self._failovers = Failovers(self.faults, self.oplog, self.extender.summary)
         return self._failovers.has_failed_over(nodes)
 
-    async def _majority_serves(self, target: Any, bound: float) -> bool | Refuted:
+    async def _majority_serves(self, target: Any, bound: float) -> Qualified | Refuted:
         from planc_runtime.engine.monitor.majority_service import MajorityService
 
         clusters = {node.cluster for node in _node_set("majority_serves", target)}

@@ -19,6 +19,7 @@ from planc_runtime.interfaces.external_nodes import ExitCause, ExternalNode
 from planc_runtime.interfaces.fault_evidence import InjectionStatus, installed
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.results.summary import ExitSummary
+from planc_vocabulary.excuses import FATAL_FAULT, Excused
 from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.implied_checks import exit_permission
 
@@ -88,6 +89,7 @@ class UnexpectedExits:
         """The size of each log at its node's last exit."""
         self._forgotten: set[ActiveFault] = set()
         self.all: list[NodeExit] = []
+        self.excuses: list[Excused] = []
         self.on_violation: Callable[[bool], None] = lambda _: None
         """Called for each exit that nothing in the plan explains, with `_started_under_fault`."""
         self.announce: Callable[[str], None] = lambda _: None
@@ -203,14 +205,19 @@ class UnexpectedExits:
         now = self._world.now()
         for fault in self._newest_faults():
             if node in fault.nodes and _can_kill(fault, now):
-                return f"under `{fault.record.name}`"
+                return self._excused(node, f"under `{fault.record.name}`")
         if isinstance(node.node, ExternalNode) and node.node.exit_cause is ExitCause.PROBE:
             # A probe may depend on other nodes, so a fault on any node can make it fail.
             for record in reversed([fault.record for fault in self._faults.all]):
                 recent = record.end is None or now <= record.end + PROBE_GRACE_PERIOD
                 if recent and record.hold is not InjectionStatus.SKIPPED:
-                    return f"probably ended by its liveness probe under `{record.name}`"
+                    cause = f"probably ended by its liveness probe under `{record.name}`"
+                    return self._excused(node, cause)
         return ""
+
+    def _excused(self, node: ClusterNode, cause: str) -> str:
+        self.excuses.append(FATAL_FAULT.used(1, node=node.display_name, cause=cause))
+        return cause
 
 
 def _has_hit(fault: ActiveFault, node: ClusterNode) -> bool:

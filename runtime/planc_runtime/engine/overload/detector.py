@@ -63,6 +63,10 @@ class OverloadMonitor:
             return self.nodes.report(since, now)
         return ""
 
+    def describe_delay(self, since: float) -> str:
+        """Say why a deadline was extended, even if the host took only little time away."""
+        return self.explain_delay(since) or "the host was busy for a part of that time"
+
     @contextmanager
     def reporting_cpu_wait(self, report: Callable[[float], None] | None) -> Iterator[None]:
         """Report the share of the block in which the nodes or this thread waited for a CPU.

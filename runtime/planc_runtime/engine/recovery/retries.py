@@ -10,6 +10,8 @@ from typing import TypeVar
 
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.overload.patience import Patience
+from planc_runtime.results.summary import Reason, ScenarioSummary
+from planc_vocabulary.result_kinds import ResultKind
 
 Problem = TypeVar("Problem")
 
@@ -31,6 +33,7 @@ class Schedule:
 class Retries:
     now: Callable[[], float]
     overload: OverloadMonitor
+    summary: ScenarioSummary
     is_simulated: bool
 
     @property
@@ -49,11 +52,25 @@ class Retries:
         `is_final` says that no further attempt can change what a problem means for the verdict.
         """
         patience = Patience(self.overload, self.now() if since is None else since, schedule.seconds)
-        pause, numbers = schedule.first_pause, count(1)
+        pause, numbers, has_missed = schedule.first_pause, count(1), False
         while True:
             began, problem = self.now(), await attempt()
-            is_over = patience.is_over(began if schedule.attempts else self.now())
-            if not problem or is_final(problem) or (next(numbers) >= schedule.attempts and is_over):
+            if not problem and has_missed:
+                self._doubt(patience)
+            at, may_end = (
+                began if schedule.attempts else self.now(),
+                next(numbers) >= schedule.attempts,
+            )
+            if not problem or is_final(problem) or (may_end and patience.is_over(at)):
                 return problem
+            has_missed = may_end and at >= patience.since + schedule.seconds
             await asyncio.sleep(pause)
             pause = min(2 * pause, schedule.longest_pause)
+
+    def _doubt(self, patience: Patience) -> None:
+        """The extra time on a busy host can confirm a failure, but it supports no pass."""
+        text = (
+            f"the service worked again only after {self.now() - patience.since:.1f} s instead of "
+            f"{patience.seconds:.0f} s, but {self.overload.describe_delay(patience.since)}"
+        )
+        self.summary.reasons.append(Reason(kind=ResultKind.OVERLOAD, text=text))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
 from enum import Enum, auto
 
@@ -62,6 +62,8 @@ class RunNotes:
     """The requests that a working service refused as too many, or served too late."""
     errors: Counter[str] = field(default_factory=Counter)
     """The operations of loads that ended with an error or a timeout before the first fault."""
+    provisional: list[Callable[[], None]] = field(default_factory=list)
+    """Each revises a result that has relied on a later line, once the body has ended."""
     outages: dict[tuple[str, str | None], Excused] = field(default_factory=dict)
     """The excuse of each workload and operation that the plan expects to end in an outage, or
     that fails without a fault. The operation None stands for all.

@@ -70,6 +70,10 @@ class RunPhases:
     since: float = -math.inf
     """The start of the measured part of the run: that of the current `find largest` trial."""
     judgements: list[Judgement] = field(default_factory=list)
+    part_since: float = -math.inf
+    """The start of the titled part that is running now."""
+    limited: set[int] = field(default_factory=set)
+    """The indices of the unserved operations that a limit on errors has counted."""
     judged_until: float = -math.inf
     """In the copy for one measure, the time before which it leaves the runs out."""
     vain_waits: dict[str, list[tuple[float, float]]] = field(default_factory=dict)

@@ -156,9 +156,9 @@ class LargestSearch(AsyncIterator[Expr]):
             found += f"; at {self._format_value(failing_trial.value)} {failing_trial.because}"
         else:
             result, kind = Result.INCONCLUSIVE, failing_trial.kind
-            passing = "" if best is None else f"{self._format_value(best)} holds, but "
+            holds = "" if best is None else f"{self._format_value(best)} holds, but "
             found = (
-                f"inconclusive: {passing}at {self._format_value(failing_trial.value)} "
+                f"inconclusive: {holds}at {self._format_value(failing_trial.value)} "
                 f"{failing_trial.because}"
             )
         data = {
@@ -170,7 +170,9 @@ class LargestSearch(AsyncIterator[Expr]):
             "tried": [self._trials[index].data() for index in sorted(self._trials)],
         }
         wanted = f"one of {len(self._values):,} values for which the block holds"
+        passing = self._trials[self._passing_index].expectations if best is not None else []
         verdict = Verdict(result, found, wanted, (), data, kind)
+        verdict = verdict.excused_by(*(used for each in passing for used in each.excuses))
         # A mark on a limit says that no value meets it, and excuses no other limit.
         missed = failing_trial.expectations if failing_trial and result is Result.FAILED else []
         known_bug = "" if any(e.result is Result.FAILED for e in missed) else self._known_bug

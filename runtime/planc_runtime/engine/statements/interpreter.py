@@ -153,7 +153,7 @@ class Interpreter:
         return self._blocks.block((), seconds, None)
 
     def part(self, title: str) -> AbstractAsyncContextManager[None]:
-        return running_part(self._recorder, title, caller_location())
+        return running_part(self._recorder, self._blocks.phases, title, caller_location())
 
     def after_scenario(self, action: Action, *, needs: Sequence[Variable] = ()) -> None:
         self.clean_up.add(action, needs, caller_location())

@@ -196,6 +196,7 @@ class BlockRunner:
     upgrades: Upgrades
     open_suite: Callable[[Suite], Awaitable[RunsSuite]]
     conclude_suite: Callable[[RunsSuite], Awaitable[None]]
+    read_counters: Callable[[], Awaitable[None]]
 
     def __post_init__(self) -> None:
         self.suites: dict[Suite, RunsSuite] = {}
@@ -226,6 +227,7 @@ class BlockRunner:
             runner.location = location
             await runner.prepare(is_load=length is not None, has_statements=bool(collected.planned))
             suites.append(runner)
+        await self.read_counters()
         began = self.context.now()
         async with self.load_runner.subscribed(workloads):
             await self.execute(collected, workloads, length, rate, until, suites)

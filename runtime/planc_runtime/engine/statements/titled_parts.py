@@ -8,6 +8,7 @@ from contextlib import asynccontextmanager
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.sourcemap import statements_in
 from planc_runtime.results.summary import PartSummary
@@ -15,7 +16,7 @@ from planc_runtime.results.summary import PartSummary
 
 @asynccontextmanager
 async def running_part(
-    recorder: Recorder, title: str, location: SourceLocation
+    recorder: Recorder, phases: RunPhases, title: str, location: SourceLocation
 ) -> AsyncIterator[None]:
     summary = recorder.summary
     part = next((each for each in summary.parts if each.title == title), None)
@@ -24,11 +25,13 @@ async def running_part(
     part.line, part.has_ended = recorder.line_of(location), False
     part.statements = list(map(str, statements_in(location, summary.source)))
     recorder.emit_step(location, title)
-    began = time.perf_counter()
+    began, outer_since = time.perf_counter(), phases.part_since
+    phases.part_since = phases.now()
     try:
         with recorder.in_part(part):
             yield
         part.has_ended = True
     finally:
+        phases.part_since = outer_since
         if not traits_of(summary.backend).simulated:
             part.wall += time.perf_counter() - began

@@ -20,7 +20,7 @@ from planc_runtime.results.summary import (
     ScenarioVerdict,
 )
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, set_verdict
-from planc_vocabulary.excuses import Excused
+from planc_vocabulary.excuses import OVERRULED_STRESS, STRESS_ERRORS, Excused
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 
@@ -89,16 +89,10 @@ def _mention_stress_run(
     elif has_passed:
         busy = f" with {stress.notes.turned_away:,} requests turned away" if overloaded else ""
         because = stress.summary.because.partition("\n")[0]
-        summary.remarks.insert(
-            0, f"the declared run decided what the stress run could not{busy}: {because}"
-        )
-    if (errors := stress.notes.errors) and not declared.errors:
+        summary.add_excuse(OVERRULED_STRESS.used(1, busy=busy, because=because))
+    if (errors := stress.notes.errors).total() > declared.errors.total():
         [(error, _)] = errors.most_common(1)
-        summary.remarks.insert(
-            0,
-            f"only the stress run got errors without a fault, and no measure judges them: "
-            f"{errors.total():,}, mostly {error}",
-        )
+        summary.add_excuse(STRESS_ERRORS.used(errors.total(), error=error))
     if declared.is_running_system and not has_passed:
         summary.because += "\nthe stress run had sent the same load to this system just before"
 

@@ -293,6 +293,12 @@ class ScenarioOutcome:
         for workload in dict.fromkeys(self.phases.workloads):
             summary.remarks += status_remarks(workload, self.oplog.history.operations)
             summary.remarks += failed_commands(workload, self.oplog.history.operations)
+        for each in (
+            *self.second_logins.excuses(),
+            *self.exits.excuses,
+            *self.inconclusive.unread_clocks(),
+        ):
+            summary.add_excuse(each)
         summary.remarks += self.second_logins.remarks(had_faults=bool(summary.faults))
         if isinstance(self.topology.world, HasRemarks):
             summary.remarks = list(dict.fromkeys((*summary.remarks, *self.topology.world.remarks)))

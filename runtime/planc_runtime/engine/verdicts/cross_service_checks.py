@@ -25,7 +25,7 @@ from planc_runtime.checkers.cross_service.appearances import (
 )
 from planc_runtime.checkers.cross_service.evidence import tolerance
 from planc_runtime.checkers.cross_service.read_back_sample import read_back_sample
-from planc_runtime.checkers.cross_service.remarks import SLOW_PASS, Effect, unmet_faults
+from planc_runtime.checkers.cross_service.remarks import Effect, unmet_faults
 from planc_runtime.checkers.cross_service.repeats_across_restarts import has_appeared, to_repeat
 from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.checkers.durability_coverage_check import Fault
@@ -74,6 +74,7 @@ from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_formatting import show
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
+from planc_vocabulary.excuses import SLOW_READ_BACK
 from planc_vocabulary.faults import CRASHES, HEALING_FAULTS
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.simulator_versions import STRESS_RUNS
@@ -636,7 +637,8 @@ def _with_slow_pass(verdict: Verdict, seconds: float, within: float) -> Verdict:
         return verdict
     measured = f"{verdict.measured}; reading every key took {seconds:.1f} s"
     data = {**verdict.data, SLOW_READING: round(seconds, 3)}
-    return replace(verdict, measured=measured, remarks=[SLOW_PASS], data=data)
+    excuses = list(dict.fromkeys([*verdict.excuses, SLOW_READ_BACK.used(1)]))
+    return replace(verdict, measured=measured, excuses=excuses, data=data)
 
 
 def _is_unknown(subject: ComparedPart) -> bool:

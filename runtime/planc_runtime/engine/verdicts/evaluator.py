@@ -26,7 +26,6 @@ from planc_runtime.engine.verdicts.combinators import best, negated, worst
 from planc_runtime.engine.verdicts.history_checks import HistoryChecks
 from planc_runtime.engine.verdicts.log_checks import LogChecks
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
-from planc_runtime.engine.verdicts.overload_correction import OverloadCheck
 from planc_runtime.engine.verdicts.reach import OverlapCheck
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
@@ -37,6 +36,7 @@ from planc_runtime.plan.expectations import (
     AcknowledgedWrites,
     HistoryIs,
     IllegalRefused,
+    Measure,
     Near,
     NoLogLine,
     NotSlower,
@@ -61,7 +61,6 @@ class ExpectationEvaluator:
     explorer: StateMachineExplorer
     history_checks: HistoryChecks
     log_checks: LogChecks
-    overload_check: OverloadCheck
     measure_checks: MeasureChecks
     baselines: Baselines
     cross_service_checks: Callable[[], CrossServiceChecks]
@@ -89,9 +88,9 @@ class ExpectationEvaluator:
             case Reached():
                 return self.log_checks.reached(expectation, window)
             case NotSlower():
-                return self.overload_check.check_with_correction(
-                    partial(self.baselines.not_slower, expectation, window)
-                )
+                assert isinstance(expectation.measure, Measure)
+                check = partial(self.baselines.not_slower, expectation, window)
+                return self.measure_checks.judged(check, expectation.measure, window)
             case Negate(inner=inner) if needs_checker(inner):
                 return negated(await self.evaluate_expectation(inner, window))
             case Either(left=left, right=right) if needs_checker(left) or needs_checker(right):

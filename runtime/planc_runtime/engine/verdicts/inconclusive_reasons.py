@@ -28,6 +28,7 @@ from planc_runtime.interfaces.reply_class import SERVED, UNANSWERED, ReplyClass
 from planc_runtime.plan.actions import Fault
 from planc_runtime.results.summary import FaultSummary, Reason
 from planc_runtime.workloads import LoadStats
+from planc_vocabulary.excuses import UNREAD_CLOCK, Excused
 from planc_vocabulary.failure_rates import UNCONFIRMED
 from planc_vocabulary.faults import CLOCK_SHIFTS
 from planc_vocabulary.implied_checks import FAULTS_WORK, LOAD_IS_ON_TIME, LOAD_IS_SERVED, Has
@@ -140,13 +141,18 @@ class InconclusiveReasons:
 
         One fault of the statement that had an effect, or whose effect is unknown, is enough.
         """
+        return (each for each in self._without_effect() if each.kind not in CLOCK_SHIFTS)
+
+    def unread_clocks(self) -> Iterator[Excused]:
+        for each in self._without_effect():
+            if each.kind in CLOCK_SHIFTS:
+                yield UNREAD_CLOCK.used(1, line=each.line, fault=each.name)
+
+    def _without_effect(self) -> Iterator[FaultSummary]:
         for faults in self._by_statement():
             applied = [
                 each.record for each in faults if each.record.hold is InjectionStatus.INSTALLED
             ]
-            if faults[0].kind in CLOCK_SHIFTS:
-                # A system that never reads its wall clock is immune to these.
-                continue
             if applied and all(record.met == 0 for record in applied):
                 yield applied[0]
 

@@ -8,7 +8,6 @@ from dataclasses import dataclass, replace
 from math import inf
 
 from planc_runtime.checkers.durability_coverage_check import Fault
-from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.history import History
@@ -17,6 +16,7 @@ from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.library_loader import declared
+from planc_vocabulary.excuses import SESSION_EXPIRY
 
 _VERBS = frozenset({"acquire", "renew", "release"})
 _HINT = (
@@ -71,13 +71,8 @@ class Leases:
             return verdict
         from planc_runtime.checkers.session_leases import count_takeovers
 
-        if not (count := count_takeovers(normalize_history(self.annotate(history)))):
-            return verdict
-        remark = (
-            f"{plural(count, 'lock')} passed to another owner without a release, "
-            "when the holder's session may have expired"
-        )
-        return replace(verdict, remarks=[*verdict.remarks, remark])
+        count = count_takeovers(normalize_history(self.annotate(history)))
+        return verdict.excused_by(SESSION_EXPIRY.used(count))
 
     def _client_of(self, operation: Operation) -> Client | None:
         own = self.of_loads.get(operation.workload)

@@ -23,6 +23,7 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.verdicts.measure_excuses import covered_operations, with_excuses
 from planc_runtime.engine.verdicts.measured_runs import runs_of
 from planc_runtime.engine.verdicts.outage_claims import (
     CLAIMS_ERRORS,
@@ -32,6 +33,7 @@ from planc_runtime.engine.verdicts.outage_claims import (
 )
 from planc_runtime.engine.verdicts.overload_correction import (
     AS_RECORDED,
+    Check,
     OverloadCheck,
     OverloadCorrection,
 )
@@ -54,7 +56,7 @@ from planc_runtime.plan.expectations import (
 from planc_runtime.plan.expr import Binary, describe, value_of
 from planc_runtime.plan.node_targets import nodes_in
 from planc_runtime.plan.scope import Missing
-from planc_vocabulary.measures import MEASURES_BY_LABEL, METRIC
+from planc_vocabulary.measures import ERROR_MEASURES, MEASURES_BY_LABEL, METRIC
 from planc_vocabulary.result_kinds import PERIOD, ResultKind
 
 _WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
@@ -92,6 +94,8 @@ class MeasureChecks:
         if runs is self.phases:
             return found
         left_out = f"without the runs that were judged at {runs.judged_until:.1f} s"
+        if runs.judged_until == self.phases.part_since:
+            left_out = "without the runs before this part"
         return replace(found, note=", ".join(filter(None, (found.note, left_out))))
 
     def _operation(self, wanted: Measure) -> str | None:
@@ -231,11 +235,28 @@ class MeasureChecks:
         try:
             await self._refresh_metrics(left)
             await self._refresh_metrics(right)
-            return self.overload_check.check_with_correction(
-                partial(self._compare_with_limit, wanted, left, right, window), left.name
-            )
+            check = partial(self._compare_with_limit, wanted, left, right, window)
+            return self.judged(check, left, window, left.name)
         except (KeyError, Missing) as missing:
             return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe())
+
+    def judged(
+        self, check: Check, wanted: Measure, window: Window | None, name: str = ""
+    ) -> Verdict:
+        """Return the verdict of a check, with what a busy host or an excuse has to do with it."""
+        verdict = self.overload_check.check_with_correction(check, name)
+        if wanted.target is not None or "value" not in verdict.data:
+            return verdict
+        runs, of = self._runs(wanted, window), self._operation(wanted)
+        history, window = _history(wanted, runs), wanted.window or window or Window()
+        timeline = timeline_of(None if wanted.on is None else wanted.on.name, runs)
+        if wanted.name in ERROR_MEASURES:
+            errors = counted(wanted.name, (o for o in history if not o.served), of)
+            self.phases.limited.update(o.index for o in timeline.select(History(errors), window))
+        if verdict.result is not Result.PASSED:
+            return verdict
+        covered = covered_operations(wanted.name, of, history, timeline, window)
+        return with_excuses(verdict, check, covered)
 
     def _compare_with_limit(
         self,
@@ -315,9 +336,8 @@ class MeasureChecks:
         assert isinstance(wanted.measure, Measure)
         try:
             await self._refresh_metrics(wanted.measure)
-            return self.overload_check.check_with_correction(
-                partial(self._compare_with_target, wanted, wanted.measure, window)
-            )
+            check = partial(self._compare_with_target, wanted, wanted.measure, window)
+            return self.judged(check, wanted.measure, window)
         except (KeyError, Missing) as missing:
             return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe())
 
@@ -383,7 +403,12 @@ def _verdict(
     )
     if result is Result.PASSED:
         data.pop(PERIOD, None)
-        return Verdict(result, text, requirement, (), data, remarks=measurement.remarks)
+        verdict = Verdict(result, text, requirement, (), data)
+        if measurement.excuse is None:
+            return verdict
+        excused, worst = measurement.excuse
+        is_needed = compare(Bounds.exactly(worst)) is not Result.PASSED
+        return verdict.excused_by(excused) if is_needed else verdict
     if low < high:
         data["bounds"] = [None if isinf(bound) else bound for bound in (low, high)]
     if result is Result.INCONCLUSIVE:

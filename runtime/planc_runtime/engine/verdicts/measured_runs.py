@@ -1,6 +1,7 @@
 """Selection of the runs that a measure covers: those that no earlier measure has judged.
 
-A long healthy run would otherwise hide the errors of a short one that follows it.
+A long healthy run would otherwise hide the errors of a short one that follows it. For the same
+reason, a measure in a titled part leaves out the runs before that part.
 """
 
 from __future__ import annotations
@@ -34,23 +35,29 @@ def note_judgement(expectation: Any, phases: RunPhases) -> None:
 def runs_of(
     measure: Measure, operation: str | None, window: Window | None, phases: RunPhases
 ) -> RunPhases:
-    """Return the part of the scenario since the last judgement that left something to measure."""
+    """Return the scenario since the last boundary that leaves something to measure."""
     window = measure.window or window or Window()
     if window.kind is WindowKind.BETWEEN:
         return phases
     is_about_faults = measure.name == "recovery" or window.kind in _AROUND_FAULTS
     faults = phases.timeline().faults if is_about_faults else ()
-    for judgement in reversed(phases.judgements):
-        if judgement.at <= phases.since or not _applies(judgement, measure):
-            continue
-        if faults and all(e.end is not None and e.end <= judgement.at for e in faults):
+    for boundary in _boundaries(measure, phases):
+        if faults and all(e.end is not None and e.end <= boundary for e in faults):
             continue
         # An earlier fault still decides what is `after heal` or `outside faults`.
-        since = judgement.at if is_about_faults else phases.since
-        later = replace(phases, since=since, judged_until=judgement.at)
+        since = boundary if is_about_faults else phases.since
+        later = replace(phases, since=since, judged_until=boundary)
         if _has_run(measure, operation, later, phases) and _has_window(measure, window, later):
             return later
     return phases
+
+
+def _boundaries(measure: Measure, phases: RunPhases) -> list[float]:
+    """Return the times at which a measure may begin, the latest first."""
+    times = [each.at for each in phases.judgements if _applies(each, measure)]
+    if any(block.start < phases.part_since for block in phases.blocks):
+        times.append(phases.part_since)
+    return sorted((at for at in times if at > phases.since), reverse=True)
 
 
 def _workload(measure: Measure) -> str | None:

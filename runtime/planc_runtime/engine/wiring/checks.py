@@ -87,7 +87,6 @@ def build_checks(
         explorer,
         _history_checks(run, monitoring, evidence),
         LogChecks(config, topology, context, phases, monitoring.log_timestamps),
-        overload_check,
         measures,
         Baselines(config, run.world, context, recorder, phases),
         cross_service,

@@ -108,11 +108,13 @@ def build_statements(
     taker = ValueTaker(context, recorder.pending, starting, is_at_least(READS_AFRESH, config))
     CHOICES.set({} if taker.is_current else None)
     flow = ControlFlow(config, context, recorder, conditions, steps, aborts, taker)
-    injectors = _injectors(run, requests, evidence, guard, flow, startup.upgrader)
+    injectors = _injectors(run, monitoring, requests, evidence, guard, flow, startup.upgrader)
     launcher = build_launcher(run, monitoring, requests, startup, injectors)
     values = WorkloadValues(config, run.world, context, phases, monitoring.user_code)
     exemptions = Exemptions(config, recorder, oplog, phases, Healings(run.topology, faults))
-    retries = Retries(phases.now, run.overload, is_simulated=run.simulator is not None)
+    retries = Retries(
+        phases.now, run.overload, recorder.summary, is_simulated=run.simulator is not None
+    )
     commands = CommandRecovery(recorder, exemptions, retries, startup.waiter.wait_ready)
     blocks = BlockRunner(
         config,
@@ -129,6 +131,7 @@ def build_statements(
         startup.upgrader,
         partial(_open_suite, run, requests),
         commands.after_block,
+        monitoring.scraper.catch_up,
     )
     backlog = BacklogDrain(run.topology, context, oplog, phases, blocks, config.added)
     searches = Searches(
@@ -180,6 +183,7 @@ def _guard(run: RunState, checks: Checks, aborts: AbortMonitor) -> RunningSystem
 
 def _injectors(
     run: RunState,
+    monitoring: Monitoring,
     requests: Requests,
     evidence: Evidence,
     guard: RunningSystemGuard | None,
@@ -201,7 +205,7 @@ def _injectors(
         flow,
         requests.controls.fault_injected,
         upgrader,
-        before_fault=[each.before_fault for each in (guard, evidence.proof) if each],
+        before_fault=[e.before_fault for e in (guard, evidence.proof, monitoring.scraper) if e],
         approach=evidence.load_policy.approach,
     )
 

@@ -34,6 +34,7 @@ from planc_runtime.optional.suites.passes import Passes, Site
 from planc_runtime.optional.suites.relevance import irrelevance
 from planc_runtime.optional.suites.traffic import Traffic
 from planc_runtime.plan.location import SourceLocation
+from planc_vocabulary.excuses import SUITE_AS_LOAD
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
 
 _TIMEOUT = 300.0
@@ -231,11 +232,9 @@ class SuiteRunner:
                 f"only the recovery of {self.name} is judged, and {miss}"
             )
         if (failed := [each for each in self.executions if each.failed]) and not self.has_failed:
-            total = plural(len(self.executions), "execution")
-            self.recorder.summary.remarks.append(
-                f"{self.name} failed in {len(failed)} of {total} "
-                f"during or after faults; as load, only its recovery is judged: "
-                f"{failed[0].describe(failed[0].failed)}"
+            total, failure = len(self.executions), failed[0].describe(failed[0].failed)
+            self.recorder.summary.add_excuse(
+                SUITE_AS_LOAD.used(len(failed), suite=self.name, total=total, failure=failure)
             )
 
     # --- the baseline of a hunt ---

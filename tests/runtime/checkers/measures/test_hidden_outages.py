@@ -84,7 +84,7 @@ CASES = {
 def test_what_the_run_shows(is_down: IsDown, faults: list[FaultWindow], expected: str) -> None:
     found = recovery(is_down, *faults)
 
-    shown = "unproven" if found.interval.high == inf else "remark" if found.remarks else "shown"
+    shown = "unproven" if found.interval.high == inf else "remark" if found.excuse else "shown"
     assert shown == expected, found
 
 

@@ -11,8 +11,11 @@ from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.results.verdict_rule import Ending, set_verdict
+from planc_vocabulary.excuses import Excused
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
+
+OUTAGE = Excused("expected by a measure", 1, "line 3 expects an outage")
 
 
 def finished(run: Run, result: Result, kind: ResultKind, workload: str = "load") -> FinishedRun:
@@ -23,7 +26,7 @@ def finished(run: Run, result: Result, kind: ResultKind, workload: str = "load")
         summary.expectations[0].data[UNRECOVERED] = [workload, "read"]
     set_verdict(summary, Ending.COMPLETED, "")
     errors = Counter(["500"] if run is Run.STRESS else [])
-    outages = {("load", None): "line 3 expects an outage"} if run is Run.DECLARED else {}
+    outages = {("load", None): OUTAGE} if run is Run.DECLARED else {}
     return FinishedRun(summary, RunNotes(errors=errors, outages=outages))
 
 
@@ -46,4 +49,4 @@ def test_an_expected_outage_excuses_only_its_workload(workload: str, verdict: st
     joint = join(stress, finished(Run.DECLARED, Result.PASSED, ResultKind.CHECK))
 
     assert joint.verdict == verdict
-    assert ("line 3 expects an outage" in joint.remarks) == (verdict == "passed")
+    assert (OUTAGE in joint.excuses) == (verdict == "passed")
