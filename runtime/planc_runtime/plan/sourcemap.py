@@ -199,29 +199,30 @@ def module_map(file: str) -> ModuleMap:
         tokens = list(tokenize.generate_tokens(io.StringIO(source).readline))
     except (SyntaxError, ValueError, tokenize.TokenError):
         return ModuleMap()
+    nodes = list(ast.walk(tree))
     names = {
         node.lineno: node.targets[0].id
-        for node in ast.walk(tree)
+        for node in nodes
         if isinstance(node, ast.Assign) and isinstance(node.targets[0], ast.Name)
     }
-    spans = tuple(_spans(tree))
-    ranges = {*spans, *_expressions(tree)}
+    spans = tuple(_spans(nodes))
+    ranges = {*spans, *_expressions(nodes)}
     path = source_in(source.partition("\n")[0]) or ""
     above, unresolved = _marks_above(tokens, Path(file), path)
     last_lines = dict(sorted(ranges))
     comments = dict(_trailing_marks(tokens))
     comments |= {last_lines[line]: mark for line, mark in above.items() if line in last_lines}
     parts = tuple(part for part in ranges if part[1] in comments)
-    blocks, loops = _last_lines(tree, ast.AsyncWith), _last_lines(tree, ast.AsyncFor)
+    blocks, loops = _last_lines(nodes, ast.AsyncWith), _last_lines(nodes, ast.AsyncFor)
     functions = tuple(_functions(tree))
     return ModuleMap(comments, spans, parts, functions, blocks, names, path, unresolved, loops)
 
 
-def _last_lines(tree: ast.Module, kind: type[ast.stmt]) -> dict[int, int]:
+def _last_lines(nodes: list[ast.AST], kind: type[ast.stmt]) -> dict[int, int]:
     """Return the last line of each statement of a kind by its first line."""
     return {
         node.lineno: node.end_lineno or node.lineno
-        for node in ast.walk(tree)
+        for node in nodes
         if isinstance(node, kind)
     }
 
@@ -290,9 +291,9 @@ def _functions(tree: ast.Module) -> Iterator[tuple[int, int]]:
             yield first, node.end_lineno or node.lineno
 
 
-def _spans(tree: ast.Module) -> Iterator[tuple[int, int]]:
+def _spans(nodes: list[ast.AST]) -> Iterator[tuple[int, int]]:
     """Yield the line range of every statement. For a block, yield only its header."""
-    for node in ast.walk(tree):
+    for node in nodes:
         for decorator in getattr(node, "decorator_list", ()):
             yield decorator.lineno, decorator.end_lineno
         if isinstance(node, ast.stmt):
@@ -301,8 +302,8 @@ def _spans(tree: ast.Module) -> Iterator[tuple[int, int]]:
             yield node.lineno, max(node.lineno, last or node.lineno)
 
 
-def _expressions(tree: ast.Module) -> Iterator[tuple[int, int]]:
-    for node in ast.walk(tree):
+def _expressions(nodes: list[ast.AST]) -> Iterator[tuple[int, int]]:
+    for node in nodes:
         if isinstance(node, ast.expr):
             yield node.lineno, node.end_lineno or node.lineno
 
