@@ -6,6 +6,7 @@ explanation come from the tables in `planc.diagnostics`.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable
 from functools import cache
 from itertools import islice
@@ -20,6 +21,7 @@ def _codes_by_name() -> dict[str, str]:
 
 
 MAX_DIAGNOSTICS = 1000
+"""The limit for one file. A limit for all files would let the later ones compile with errors."""
 _MAX_WITH_SUGGESTIONS = 100
 """The number of diagnostics after which expensive suggestions are no longer computed."""
 _MAX_CANDIDATES = 1000
@@ -37,6 +39,7 @@ class DiagnosticSink:
 
     def __init__(self, explain_foreign_syntax: ForeignSyntaxExplainer = lambda span: None) -> None:
         self._found: list[Diagnostic] = []
+        self._reports_by_path: Counter[str] = Counter()
         self._explain_foreign_syntax = explain_foreign_syntax
         self._explained: set[tuple[str, int]] = set()
         """The lines that already have a diagnostic which explains the whole line."""
@@ -58,7 +61,7 @@ class DiagnosticSink:
         """Add a diagnostic. `first` is the location of an earlier declaration of the same thing."""
         related = (Related(first, "first declared here"),) if first else ()
         code = _codes_by_name()[name]
-        if self._limit_exceeded(span) or (span.path, span.line) in self._explained:
+        if (span.path, span.line) in self._explained or self._limit_exceeded(span):
             return
         if severity is Severity.ERROR and self._report_foreign_syntax(name, span):
             return
@@ -91,11 +94,16 @@ class DiagnosticSink:
         return diagnostic is not None
 
     def _limit_exceeded(self, span: Span) -> bool:
-        """Return whether the limit on diagnostics is exceeded, and report that once."""
-        if len(self._found) == MAX_DIAGNOSTICS:
+        """Count a diagnostic, return whether its file has too many, and report that once."""
+        self._reports_by_path[span.path] += 1
+        if self._reports_by_path[span.path] == MAX_DIAGNOSTICS + 1:
             message = f"there are more than {MAX_DIAGNOSTICS} errors; the others are not shown"
             self._found.append(Diagnostic(_codes_by_name()["too-many-errors"], message, span))
-        return len(self._found) > MAX_DIAGNOSTICS
+        return self.is_full(span.path)
+
+    def is_full(self, path: str) -> bool:
+        """Return whether further diagnostics of a file are dropped. It then has an error."""
+        return self._reports_by_path[path] > MAX_DIAGNOSTICS
 
     def unknown(
         self,
@@ -130,7 +138,7 @@ class DiagnosticSink:
     def has_errors(self, paths: Iterable[str]) -> bool:
         """Return whether an error was found in one of these files."""
         wanted = set(paths)
-        return len(self._found) > MAX_DIAGNOSTICS or any(
+        return any(
             each.severity is Severity.ERROR and each.span.path in wanted for each in self._found
         )
 

@@ -199,3 +199,12 @@ def test_every_package_of_the_compiler_is_in_its_hash(
     before = cache.compiler_hash()
     (tmp_path / "table.py").touch()
     assert cache.compiler_hash() != before
+
+
+def test_the_errors_of_one_plan_do_not_hide_those_of_the_next(project: Files) -> None:
+    project.write("plans/a.plan", 'plan "a"\n' + "let a = 1\n" * 1100)
+    project.write("plans/b.plan", 'plan "b"\nscenario "b" { expect nothing > 0 }\n')
+
+    found = compile(root=project.root).diagnostics
+
+    assert "PLC0201" in {each.code for each in found if each.span.path == "plans/b.plan"}
