@@ -6,7 +6,7 @@ import re
 
 from planc import model as m
 from planc.analysis import constant_folding
-from planc.analysis.diagnostic_sink import MAX_DIAGNOSTICS, DiagnosticSink
+from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.expression_checks import ExpressionChecks
 from planc.analysis.name_hints import Hint, hint_for_declaration, hint_for_value
 from planc.analysis.project_loader import Project
@@ -83,7 +83,7 @@ class NameResolver:
         return self.resolver.placeholder(node.span)
 
     def unknown_name(self, node: n.Name, scope: Scope, what: str = "name") -> None:
-        if scope.is_incomplete() or scope.file.incomplete or self.problems.total > MAX_DIAGNOSTICS:
+        if scope.is_incomplete() or scope.file.incomplete or self.problems.is_full(node.span.path):
             return
         if node.id.rstrip("0123456789") in self.unsure:
             return
