@@ -137,6 +137,15 @@ def test_a_closed_pipe_does_not_change_the_status_of_other_verbs(notes, argument
     assert with_closed_output(*arguments) == status
 
 
+def test_a_mutation_run_that_is_cut_off_leaves_no_earlier_matrix(tmp_path, monkeypatch, planc):
+    planc("init", str(tmp_path / "demo"))
+    monkeypatch.chdir(tmp_path / "demo")
+    Path("reports/mutate").mkdir(parents=True)
+    Path("reports/mutate/junit.xml").write_text("<testsuites/>")
+    assert with_closed_output("mutate") == 2
+    assert not Path("reports/mutate/junit.xml").exists()
+
+
 SLOW = """plan "Slow"
 scenario "quick" { expect count("a") == 1 }
 scenario "slow" {

@@ -220,9 +220,9 @@ def test_a_report_directory_that_cannot_exist(project: Path, planc: Planc, folde
 @pytest.mark.process
 def test_a_report_that_becomes_unwritable_while_it_runs(project: Path, planc: Planc) -> None:
     """Even root cannot overwrite a folder with a file."""
-    planc("run", "-k", "moment")
-    (project / "reports/index.html").unlink()
-    (project / "reports/index.html/x").mkdir(parents=True)
+    (project / "conftest.py").write_text(
+        "import os\ndef pytest_runtest_teardown():\n    os.makedirs('reports/index.html/x')\n"
+    )
     done = planc("run", "-k", "moment")
     assert done.status == 2
     assert "index.html" in done.err

@@ -7,7 +7,7 @@ from __future__ import annotations
 import shutil
 import time
 from collections.abc import Collection, Sequence
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from random import SystemRandom
@@ -122,17 +122,20 @@ class Hunt:
         unresolved = UnresolvedSchedules(self._project.reports(None) / "hunted" / "unresolved")
         target = self._request.backend, self._request.planted_bug or ""
         progress = self._corpus.progress(target) if self._corpus else Progress()
+        report = self._project.reports(None) / "hunt.md"
+        folder = self._project.reports(None) / "hunted" / "points"
+        # The reports of an earlier hunt must not outlast one that is killed.
+        with suppress(OSError):
+            report.unlink()
+        shutil.rmtree(folder, ignore_errors=True)
         stats = self._search(observer, unresolved, progress)
         if self._corpus is not None:
             self._corpus.add(self._request.seed, stats, target, progress)
         coverage = self._corpus.coverage if self._corpus else stats.coverage
-        report = self._project.reports(None) / "hunt.md"
         write_atomically(
             report,
             markdown_report(stats, coverage, self.bases, self._request.command, self.overview),
         )
-        folder = self._project.reports(None) / "hunted" / "points"
-        shutil.rmtree(folder, ignore_errors=True)
         if stats.points:
             write_reports(folder, stats.points, is_required=stats.only_points)
         page = folder / PAGE if stats.points else None

@@ -12,22 +12,25 @@ from junit_xml import TestSuite
 from planc.atomic_write import write_atomically
 from planc_runtime.results import junit_xml_serializer
 
+_FILES = ("matrix.json", "matrix.md", junit_xml_serializer.FILE_NAME)
+
 
 def write_matrix(
     folder: Path, document: Mapping[str, Any], markdown: str, suites: Iterable[TestSuite]
 ) -> list[Path]:
     """Write matrix.json, matrix.md and junit.xml, and return their paths."""
     folder.mkdir(parents=True, exist_ok=True)
-    texts = {
-        folder / "matrix.json": json.dumps(document, indent=2) + "\n",
-        folder / "matrix.md": markdown,
-        folder / junit_xml_serializer.FILE_NAME: junit_xml_serializer.junit_document(
-            map(junit_xml_serializer.suite_element, suites)
-        ),
-    }
-    for path, text in texts.items():
-        write_atomically(path, text, errors="replace")
-    return list(texts)
+    junit = junit_xml_serializer.junit_document(map(junit_xml_serializer.suite_element, suites))
+    texts = (json.dumps(document, indent=2) + "\n", markdown, junit)
+    for name, text in zip(_FILES, texts, strict=True):
+        write_atomically(folder / name, text, errors="replace")
+    return [folder / name for name in _FILES]
+
+
+def remove_matrix(folder: Path) -> None:
+    """Remove the reports of an earlier run, which must not outlast a run that is cut off."""
+    for name in _FILES:
+        (folder / name).unlink(missing_ok=True)
 
 
 def findings_and_notes(findings: Iterable[str], notes: Iterable[str]) -> Iterator[str]:

@@ -23,7 +23,7 @@ from planc.optional.cli.output import bug_matrix, control_matrix
 from planc.optional.cli.output.source_mutants import MutationProgress, show_mutant_summary
 from planc.optional.mutate.controls import batch_runner
 from planc.optional.mutate.controls import report as control_report
-from planc.optional.mutate.matrix_report_writer import remove_run_junit
+from planc.optional.mutate.matrix_report_writer import remove_matrix, remove_run_junit
 from planc.optional.mutate.planted import report as bug_report
 from planc.optional.mutate.planted.campaign import PlantedBugCampaign
 from planc.optional.mutate.planted.matrix import build
@@ -74,6 +74,7 @@ def _planted_bugs(
     options: argparse.Namespace,
     folder: Path,
 ) -> int:
+    remove_matrix(folder)
     campaign = PlantedBugCampaign(project.root, folder, print_line, options.seed, options.n)
     runs = campaign.run(compiled, backends)
     matrix = build(compiled, runs, lambda bug, outcome: read_violations(folder / outcome.folder))
