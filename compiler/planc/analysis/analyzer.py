@@ -17,9 +17,11 @@ from planc.analysis.changing_values import (
 from planc.analysis.client_resolver import client
 from planc.analysis.cluster_resolver import cluster
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.idle_workers import check_unused_clusters
 from planc.analysis.implied_declarations import imply_clusters, imply_workloads
 from planc.analysis.mock_resolver import mock
 from planc.analysis.preflight import check_declarations, check_plan
+from planc.analysis.preflight.early_checks import check_early_checks
 from planc.analysis.preflight.serial_rounds import check_serial_rounds
 from planc.analysis.project_loader import Project, SourceTree
 from planc.analysis.python_module_checks import PythonModules
@@ -83,6 +85,9 @@ class Analyzer:
             plan = self.assemble(file, header, symbols)
             if self.is_error_free(file):
                 check_plan(self.problems, plan, self.resolver.names.model)
+                check_unused_clusters(self.problems, plan, self.registry)
+                if (source := file.tree.source) is not None:
+                    check_early_checks(self.problems, plan, source, self.resolver.names.model)
                 self.check_parameters(file, plan)
             return plan
         if header is None:

@@ -1,4 +1,4 @@
-"""The choice of the workers that start for an `explore together`, although no step names them."""
+"""The search for the workers of a scenario's clusters, which no step names."""
 
 from __future__ import annotations
 
@@ -11,8 +11,9 @@ from planc.analysis.symbol_tables import FileSymbols, Symbol
 
 
 class Workers(NamedTuple):
+    certain: list[m.Cluster]
     started: list[m.Cluster]
-    """The workers, and the further clusters that they need."""
+    """What starts for an `explore together`: those workers, and the clusters that they need."""
     doubtful: list[m.Cluster]
     """The workers that do not start, although they need no other service."""
 
@@ -41,7 +42,7 @@ class ScenarioWorkers:
     def choose(self) -> Workers:
         """A scenario that names a worker has chosen among them, and gets no others."""
         if any(each.depends and self._is_portless(each) for each in self._started):
-            return Workers([], [])
+            return Workers([], [], [])
         dependents = list(filter(self._needs_started, self._idle))
         workers = list(filter(self._is_worker, dependents))
         services = [each for each in dependents if each not in workers and self._has_ports(each)]
@@ -53,15 +54,16 @@ class ScenarioWorkers:
             if needed not in workers
         }
         found: dict[str, m.Cluster] = {}
-        doubtful = []
+        certain, doubtful = [], []
         for worker in workers:
             further = {e.key: e for e in self._with_needs(worker) if not self._is_started(e)}
             listening = filter(self._has_ports, further.values())
             if excluded.isdisjoint(further) and not any(map(self._may_get_requests, listening)):
+                certain.append(worker)
                 found |= further
             elif not any(service.key in further for service in services):
                 doubtful.append(worker)
-        return Workers(list(found.values()), doubtful)
+        return Workers(certain, list(found.values()), doubtful)
 
     def _is_started(self, cluster: m.Cluster) -> bool:
         """An extension, or a scenario's cluster of the same name, replaces a cluster."""

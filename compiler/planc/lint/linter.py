@@ -11,7 +11,7 @@ from planc.lint.registry import Selection
 from planc.lint.rule import Finding, Rule
 from planc.lint.rule_inputs import File, Subject
 from planc.lint.suppressions import DIFF_RULE, Suppression, Suppressions, unused
-from planc.model.plan import IDLE_FAULTS
+from planc.model.plan import OF_SCENARIOS
 from planc.vocabulary.advisories import ADVISORY_NAMES
 
 UNUSED, UNKNOWN, EMPTY = "unused-allow", "unknown-rule", "allow-without-reason"
@@ -110,10 +110,10 @@ def _check_suppressions(
 
 
 def _unknown(suppression: Suppression, known: Iterable[str]) -> Finding:
-    if suppression.rule == IDLE_FAULTS:
-        message = f"`allow {IDLE_FAULTS}` has no effect outside a scenario"
+    if suppression.rule in OF_SCENARIOS:
+        message = f"`allow {suppression.rule}` has no effect outside a scenario"
         return Finding(suppression.name_span, message, help="move it into each scenario")
-    suggestion = did_you_mean(suppression.rule, [*sorted(known), DIFF_RULE, IDLE_FAULTS])
+    suggestion = did_you_mean(suppression.rule, [*sorted(known), DIFF_RULE, *OF_SCENARIOS])
     return Finding(
         suppression.name_span,
         f"there is no lint rule or advisory `{suppression.rule}`",

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 
 from planc.diagnostics import Diagnostic
 from planc.lint.rule_inputs import File
-from planc.model.plan import ACCEPTED_CHANGE, IDLE_FAULTS
+from planc.model.plan import ACCEPTED_CHANGE, OF_SCENARIOS
 from planc.source import Span
 from planc.syntax import nodes as n
 
@@ -45,7 +45,7 @@ class Suppressions:
         for file in files:
             for node, within in _lines(file.tree):
                 is_of_diff = node.rule.id == DIFF_RULE or ACCEPTED_CHANGE.fullmatch(node.rule.id)
-                if not is_of_diff and not (within and node.rule.id == IDLE_FAULTS):
+                if not is_of_diff and not (within and node.rule.id in OF_SCENARIOS):
                     reason = "".join(part for part in node.reason.parts if isinstance(part, str))
                     found.entries.append(
                         Suppression(node.rule.id, reason.strip(), node.span, node.rule.span, within)

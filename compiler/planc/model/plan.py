@@ -44,8 +44,12 @@ class Loop(Item):
     values: Expression
 
 
+WORKER_NOT_STARTED = "worker-not-started"
+"""The name of a warning of the compiler, which an `allow` in a scenario accepts."""
 IDLE_FAULTS = "idle-faults"
 """The name after `allow` that concerns the verdict, and is not a lint rule."""
+OF_SCENARIOS = (IDLE_FAULTS, WORKER_NOT_STARTED)
+"""What an `allow` accepts only in a scenario, besides the lint rules."""
 ACCEPTED_CHANGE = re.compile(r"change-[0-9a-f]{10}")
 """The names after `allow` with which `planc diff` accepts one change."""
 

@@ -32,6 +32,7 @@ from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.summary.early_endings import is_scenario_error, record_error
+from planc_runtime.engine.summary.idle_clusters import describe_idle_clusters
 from planc_runtime.engine.summary.outcome import ScenarioOutcome
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
@@ -56,7 +57,7 @@ from planc_runtime.interfaces.targets import ManagesPods
 from planc_runtime.plan.scenario import bound
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioVerdict
-from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending
+from planc_runtime.results.verdict_rule import AS_EXPECTED, JUDGED, Ending
 
 if TYPE_CHECKING:
     from planc_runtime.engine.startup.mock_server import MockServers
@@ -256,7 +257,11 @@ class Lifecycle:
             from planc_runtime.engine.startup.project_remarks import add_remarks
 
             add_remarks(self.recorder.summary, self.topology, self.config, started)
-        summary = self.recorder.summary
+        summary, names = self.recorder.summary, self.config.declaration.body.__globals__
+        if summary.verdict in JUDGED:
+            has_passed = summary.verdict in AS_EXPECTED
+            clusters = self.topology.clusters
+            summary.remarks += describe_idle_clusters(names, clusters, has_passed=has_passed)
         if summary.verdict in (
             ScenarioVerdict.ERROR,
             ScenarioVerdict.FAILED,

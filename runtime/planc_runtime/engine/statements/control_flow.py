@@ -42,6 +42,9 @@ class RunningTimeline(Protocol):
 
     async def add_invariant(self, monitor: InvariantMonitor) -> None: ...
 
+    def note_check(self, location: SourceLocation | None, first_result: int, now: float) -> None:
+        """Note a check that has just ended. See `EarlyChecks`."""
+
     def schedule(self, offset: float, statement: At) -> None: ...
 
 
@@ -66,7 +69,10 @@ class ControlFlow:
             case "abort_when":
                 await self.abort_when(step.arguments[0], step.location)
             case _:
+                earlier = len(self.recorder.summary.expectations)
                 await self.steps.take(step, in_block=not (is_alone and self.values.is_current))
+                if self.timeline is not None and step.kind in ("expect", "eventually", "stays"):
+                    self.timeline.note_check(step.location, earlier, self.context.now())
 
     async def assign(self, statement: Assignment) -> None:
         result: Expr

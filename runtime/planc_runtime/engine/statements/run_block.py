@@ -12,7 +12,6 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Seque
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from functools import partial
-from itertools import filterfalse
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.inputs.workload_values import WorkloadValues, remarks
@@ -26,10 +25,11 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import BlockRecord, RunPhases
 from planc_runtime.engine.state.version_switches import aligns_loads
 from planc_runtime.engine.statements.control_flow import ControlFlow
+from planc_runtime.engine.statements.early_checks import PLACE, EarlyChecks, Place
 from planc_runtime.engine.task_groups import first_error
 from planc_runtime.engine.temporal_condition_evaluator import Conditions, InvariantMonitor
 from planc_runtime.errors import PlancError, StepFailed
-from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, uninterruptible
+from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFaults, uninterruptible
 from planc_runtime.faults.injector import FaultInjector, InjectorFactory, is_triggered
 from planc_runtime.faults.interfaces import Upgrades
 from planc_runtime.faults.statement_completion_tracker import SLACK, Entry
@@ -54,13 +54,20 @@ class Block:
     def __init__(self, context: EvalContext) -> None:
         self._context = context
         self.planned: list[tuple[float, tuple[Action, ...]]] = []
+        self.places: list[Place] = []
+        """One for each entry of `planned`."""
         self.conditions: list[tuple[Any, bool, SourceLocation]] = []
 
     def at(self, seconds: Any, *actions: Action) -> None:
-        self.planned.append((number(seconds, self._context.scope()), actions))
+        self._add(number(seconds, self._context.scope()), actions, has_at=True)
 
     def do(self, *actions: Action) -> None:
-        self.planned.append((0.0, actions))
+        self._add(0.0, actions, has_at=False)
+
+    def _add(self, begin: float, actions: tuple[Action, ...], *, has_at: bool) -> None:
+        are_faults = all(isinstance(each, Fault) and not is_triggered(each) for each in actions)
+        self.places.append(Place(len(self.planned), has_at, is_immediate=are_faults and not begin))
+        self.planned.append((begin, actions))
 
     def always(self, condition: Any, *, xfail: str = "") -> None:
         self.conditions.append((condition, True, marked(caller_location(), xfail)))
@@ -79,7 +86,9 @@ class BlockTasks:
         until: float,
         invariants: list[InvariantMonitor],
         elapsed: Callable[[], float],
+        early_checks: EarlyChecks,
     ) -> None:
+        self._early_checks = early_checks
         self._invariants = invariants
         self._elapsed = elapsed
         self._scheduled = 0
@@ -102,8 +111,12 @@ class BlockTasks:
         task.add_done_callback(lambda done: self._tasks.pop(done, None))
         return task
 
-    async def at(self, begin: float, actions: Sequence[Action], entries: Sequence[Entry]) -> None:
+    async def at(
+        self, begin: float, actions: Sequence[Action], entries: Sequence[Entry], place: Place | None
+    ) -> None:
         await self.injector.wait_before(actions, begin)
+        outer = PLACE.get()
+        PLACE.set(place)
         try:
             for action, entry in zip(actions, entries, strict=True):
                 self._recorder.emit_step(action.location, action.describe())
@@ -113,13 +126,15 @@ class BlockTasks:
                 raise
             self.was_interrupted = True
             self._recorder.summary.remarks.append(f"an action was given up: {error.message}")
+        finally:
+            PLACE.set(outer)
         self._done += 1
         self._progress.set()
 
-    def start(self, begin: float, actions: Sequence[Action]) -> None:
+    def start(self, begin: float, actions: Sequence[Action], place: Place | None) -> None:
         """Execute some actions after `begin` seconds, beside the other statements."""
         entries = [self.injector.plan(action) for action in actions]
-        self.injector.branch(self.spawn, self.at(begin, actions, entries), *actions)
+        self.injector.branch(self.spawn, self.at(begin, actions, entries, place), *actions)
 
     def schedule(self, offset: float, statement: At) -> None:
         elapsed, text = self._elapsed(), f"at {offset:g}s"
@@ -130,7 +145,12 @@ class BlockTasks:
             )
             self._recorder.pending.omit(statement.location, text, reason)
         self._scheduled += 1
-        self.start(max(0.0, offset - elapsed), statement.actions)
+        if (place := PLACE.get()) is not None:
+            place = Place(place.line, has_at=True, nested_at=self._scheduled)
+        self.start(max(0.0, offset - elapsed), statement.actions, place)
+
+    def note_check(self, location: SourceLocation | None, first_result: int, now: float) -> None:
+        self._early_checks.note_check(location, first_result, self._scheduled, now)
 
     async def add_invariant(self, monitor: InvariantMonitor) -> None:
         """Watch a condition from now until the block ends."""
@@ -187,6 +207,7 @@ class BlockRunner:
     recorder: Recorder
     oplog: OperationLog
     phases: RunPhases
+    faults: ActiveFaults
     conditions: Conditions
     flow: ControlFlow
     injectors: InjectorFactory
@@ -259,12 +280,14 @@ class BlockRunner:
         monitors = [self.conditions.monitor(*each) for each in block.conditions]
         for monitor in monitors:
             await monitor.prepare()
+        early_checks = EarlyChecks(self.recorder)
         running = BlockTasks(
             self.recorder,
             self.injectors,
             self.context.now() + (math.inf if seconds is None else seconds),
             monitors,
             lambda: self.context.now() - record.start,
+            early_checks,
         )
         self.phases.workloads += workloads
         # Without a duration, a workload that has no end of its own ends with the rest of the block.
@@ -277,6 +300,7 @@ class BlockRunner:
         if workloads or suites:
             self.recorder.show_phase(Phase.LOAD)
         self.phases.is_in_block, self.flow.timeline = True, running
+        self.faults.listeners.append(early_checks.note_fault)
         try:
             async with asyncio.TaskGroup() as group:
                 running.group = group
@@ -297,8 +321,11 @@ class BlockRunner:
                 is_early = _only_injects if suites and seconds is None else _only_arms
                 if suites:
                     running.injector.load_start = asyncio.get_running_loop().create_future()
-                for begin, actions in filter(is_early, block.planned):
-                    await running.at(begin, actions, list(map(running.injector.plan, actions)))
+                placed = list(zip(block.planned, block.places, strict=True))
+                for (begin, actions), place in placed:
+                    if is_early((begin, actions)):
+                        entries = list(map(running.injector.plan, actions))
+                        await running.at(begin, actions, entries, place)
                 ended = asyncio.Event()
                 commands = [group.create_task(each.drive(ended)) for each in suites]
                 unwatched = monitors
@@ -324,8 +351,9 @@ class BlockRunner:
                     running.injector.end_at(record.start + length)
                 for monitor in unwatched:
                     running.watch(monitor.watch())
-                for begin, actions in filterfalse(is_early, block.planned):
-                    running.start(begin, actions)
+                for (begin, actions), place in placed:
+                    if not is_early((begin, actions)):
+                        running.start(begin, actions, place)
                 loads = loads or drive(None)
                 if workloads and self.proof.watches(block.planned):
                     running.watch(self.proof.watch())
@@ -353,6 +381,8 @@ class BlockRunner:
             record.end = record.end or self.context.now()
             self.phases.load_since, self.phases.is_in_block = None, False
             self.flow.timeline = None
+            self.faults.listeners.remove(early_checks.note_fault)
+            early_checks.revise_passes()
             self.phases.blocks.append(record)
             self.recorder.show_phase(Phase.CHECK)
             self.oplog.history.merge(self.oplog.unmerged)

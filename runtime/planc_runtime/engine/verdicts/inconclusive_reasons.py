@@ -16,6 +16,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import BlockRecord, RunPhases
 from planc_runtime.engine.verdicts.http_warnings import undecodable_bodies
+from planc_runtime.engine.verdicts.lost_answers import discount_unsent_requests
 from planc_runtime.engine.verdicts.overload_correction import OverloadCheck, rate_shortfall
 from planc_runtime.engine.verdicts.rejected_load import RejectedLoad
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
@@ -97,6 +98,7 @@ class InconclusiveReasons:
     def fault_reasons(self) -> Iterator[Reason]:
         """Yield a reason for each statement whose faults were not applied, or had no effect."""
         yield from self._missed_faults()
+        discount_unsent_requests(self.faults, self.oplog, self.phases)
         if not self._allows_idle_faults():
             for record in self.ineffective_faults():
                 text = f"`{record.name}` had no effect: {record.effect}"

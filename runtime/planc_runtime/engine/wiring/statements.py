@@ -122,6 +122,7 @@ def build_statements(
         recorder,
         oplog,
         phases,
+        faults,
         conditions,
         flow,
         injectors,
