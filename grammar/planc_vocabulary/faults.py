@@ -288,6 +288,8 @@ REPLACING = VERSION_CHANGES | kinds_of("pod")
 """The faults that put a new node or pod in the place of their target."""
 HEALED_BY_START = DOWN_KINDS | REPLACING
 """The faults that end when the node runs again, after which it has to recover its state."""
+OF_MOCKS = frozenset({"crash", "stop", "restart", "start", "pause", "resume"})
+"""The faults of a process that can also target a mock."""
 HEALED_BY = {"start": HEALED_BY_START, "resume": FREEZING}
 SELF_HEALING = kinds_with(Trait.RESTARTS) | {kind for kind, e in FAULTS.items() if e.ends_itself}
 """The faults that are over when their statement has finished, unless it has a `for`."""
@@ -297,3 +299,8 @@ CLOCK_SHIFTS = frozenset(kind for kind in kinds_of("clock") if FAULTS[kind].amou
 """The faults that set the wall clock to another time, instead of changing its speed."""
 DAMAGING = frozenset(kind for kind in kinds_of("disk") if not FAULTS[kind].lasts)
 """The faults that damage files, which no heal repairs."""
+
+
+def affects_mocks(kind: str) -> bool:
+    """Return whether a mock can be a target of a fault. A bridge needs the rest of a cluster."""
+    return kind in OF_MOCKS or (FAULTS[kind].category == "link" and kind != "bridge")

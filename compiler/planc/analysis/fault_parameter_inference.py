@@ -10,6 +10,7 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.vocabulary import FAULTS
+from planc_vocabulary.faults import affects_mocks
 
 
 def parameter_types(fault: m.FaultDeclaration) -> dict[str, str]:
@@ -21,6 +22,21 @@ def parameter_types(fault: m.FaultDeclaration) -> dict[str, str]:
                 if isinstance(operand, m.Reference) and operand.means == "parameter":
                     types.setdefault(operand.name, required_type)
     return types
+
+
+def accepts_mock(fault: m.FaultDeclaration, parameter: str) -> bool:
+    """Return whether a parameter of the type `nodes` is only a target that a mock can be."""
+    for item in m.walk(fault):
+        is_allowed = isinstance(item, m.Links) or (
+            isinstance(item, m.FaultInjection) and affects_mocks(item.name)
+        )
+        for expression, _ in _type_constraints(item):
+            for operand in _typed_operands(expression):
+                is_use = isinstance(operand, m.Reference) and operand.name == parameter
+                # A selector such as `any 1 of` needs nodes.
+                if is_use and not (is_allowed and operand is expression):
+                    return False
+    return True
 
 
 def _type_constraints(item: object) -> Iterator[tuple[m.Expression, str]]:

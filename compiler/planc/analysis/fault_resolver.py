@@ -6,7 +6,7 @@ from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.changing_values import taken_parameters
 from planc.analysis.expression_resolver import ExpressionResolver
-from planc.analysis.fault_parameter_inference import parameter_types
+from planc.analysis.fault_parameter_inference import accepts_mock, parameter_types
 from planc.analysis.scenario_dependencies import has_sides
 from planc.analysis.scope import Scope
 from planc.analysis.statement_placement_rules import StatementContext
@@ -20,7 +20,13 @@ from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 from planc.vocabulary import FAULTS
 from planc.vocabulary.faults import FaultDefinition
-from planc_vocabulary.faults import BETWEEN_SIDES, SENDABLE_SIGNALS, VERSION_CHANGES
+from planc_vocabulary.faults import (
+    BETWEEN_SIDES,
+    OF_MOCKS,
+    SENDABLE_SIGNALS,
+    VERSION_CHANGES,
+    affects_mocks,
+)
 
 FOR_GOOD = "good"
 """`for good` makes a fault outlast its block, unless the plan has a duration named `good`."""
@@ -42,10 +48,7 @@ class FaultResolver:
         if node.kind in VERSION_CHANGES:
             return upgrade(self.resolver, node, scope)
         scope = scope.with_sides() if has_sides(node) else scope
-        resolve = (
-            self.side if definition.category == "link" and node.kind != "bridge" else self.nodes
-        )
-        targets = tuple(resolve(target, scope) for target in node.targets)
+        targets = tuple(self.target(node.kind, each, scope) for each in node.targets)
         self.check_sides(node, targets)
         self.check_hooks(node, definition, targets)
         pattern, links = node.pattern, self.links(node.links, scope) if node.links else None
@@ -84,6 +87,28 @@ class FaultResolver:
     def nodes(self, node: n.Expr, scope: Scope) -> m.Expression:
         return self.resolver.functions.nodes(node, scope)
 
+    def target(self, kind: str, node: n.Expr, scope: Scope) -> m.Expression:
+        if kind in OF_MOCKS:
+            return self.nodes_or_mocks(node, scope)
+        if affects_mocks(kind):
+            return self.side(node, scope)
+        if (mock := self.mock(node, scope)) is not None:
+            self.problems.report(
+                "not-nodes",
+                node.span,
+                f"`{FAULTS[kind].form}` needs a node, but this is a mock",
+                help="a mock can be crashed, stopped, restarted or paused, or get a link fault",
+            )
+            return self.resolver.placeholder(mock.span)
+        return self.nodes(node, scope)
+
+    def nodes_or_mocks(self, node: n.Expr, scope: Scope) -> m.Expression:
+        """Resolve a target that can also be a mock, or a list with mocks."""
+        if isinstance(node, n.ListLiteral) and any(self.mock(each, scope) for each in node.items):
+            members = (self.end(each, scope) for each in node.items)
+            return self.resolver.functions.selector(node.span, "group", *members)
+        return self.end(node, scope)
+
     def side(self, node: n.Expr, scope: Scope) -> m.Expression:
         """Resolve a side of a link fault, which is an endpoint or `clients`."""
         is_word = isinstance(node, n.Name) and node.id == CLIENTS
@@ -93,10 +118,17 @@ class FaultResolver:
 
     def end(self, node: n.Expr, scope: Scope) -> m.Expression:
         """Resolve a link endpoint, which is a set of nodes or a mock."""
+        return self.mock(node, scope) or self.nodes(node, scope)
+
+    def mock(self, node: n.Expr, scope: Scope) -> m.Expression | None:
+        """Resolve a name of a mock, or return None for any other expression."""
+        if not isinstance(node, n.Name | n.Attribute):
+            return None
         symbol = scope.file.find(node.id) if isinstance(node, n.Name) else None
         if symbol is not None and symbol.kind == "mock" and scope.find(symbol.name) is None:
             return self.resolver.names.reference(symbol, node.span)
-        return self.nodes(node, scope)
+        found = self.resolver.analyse(node, scope)
+        return found if found.type == "mock" else None
 
     # --- amounts and durations --------------------------------------------------------------------
 
@@ -380,7 +412,8 @@ class FaultResolver:
         wanted = parameter_types(model)
         for name, written, given in zip(model.parameters, node.arguments, arguments, strict=False):
             want = wanted.get(name, "any")
-            if not fits(given.type, want):
+            is_target = given.type == "mock" and want == "nodes" and accepts_mock(model, name)
+            if not fits(given.type, want) and not is_target:
                 what = f"the parameter `{name}` of `{model.name}`"
                 self.resolver.mismatch(written, given.type, want, what)
 

@@ -300,7 +300,7 @@ class StatementResolver:
             case n.Play():
                 return play(self.resolver, node, scope)
             case n.Heal(target=target):
-                target_nodes = self.resolver.functions.nodes(target, scope) if target else None
+                target_nodes = self.faults.nodes_or_mocks(target, scope) if target else None
                 return m.Heal(span=span, target=target_nodes)
         return None
 

@@ -77,7 +77,14 @@ from planc_runtime.plan.upgrades import Upgrade
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.plan.variables import Assignment, ScopedBlock
 from planc_vocabulary import limits
-from planc_vocabulary.faults import FAULTS, FREEZING, HEALED_BY_START, HEALING_FAULTS, SELF_HEALING
+from planc_vocabulary.faults import (
+    FAULTS,
+    FREEZING,
+    HEALED_BY_START,
+    HEALING_FAULTS,
+    SELF_HEALING,
+    affects_mocks,
+)
 
 Spawn = Callable[[Coroutine[Any, Any, None]], asyncio.Task[None]]
 
@@ -423,6 +430,8 @@ class FaultInjector:
         await self._faults.armed.settle()
         try:
             targets = await resolve_targets(fault, self._context, self._topology, rng)
+            if any(each.is_mock for each in targets.all) and not affects_mocks(fault.kind):
+                raise Missing("its target is a mock, and this fault needs a node")
         except Missing as missing:
             self._faults.miss(fault, missing.message)
             pending.complete(entry)  # A fault without a target is reported through its record.

@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
 from random import Random
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol, runtime_checkable
 
 from planc_runtime.faults.statement_completion_tracker import Entry
-from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.backend import FaultHandle, World
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.plan.actions import Action, At, Step
@@ -31,7 +31,7 @@ class FaultTarget(NodeView, Protocol):
     def machine(self) -> str: ...
     @property
     def is_mock(self) -> bool:
-        """True for a mock, which supports only link faults."""
+        """True for a mock, which supports only link faults and those in `OF_MOCKS`."""
 
     @property
     def state(self) -> NodeState: ...
@@ -63,6 +63,13 @@ class FaultTarget(NodeView, Protocol):
 
     def forget(self) -> None:
         """Discard the observed status, which the fault has made stale."""
+
+
+@runtime_checkable
+class PausesItself(Protocol):
+    """A target that is no process of the backend, such as a mock."""
+
+    def pause(self) -> FaultHandle: ...
 
 
 class FaultTopology(Protocol):

@@ -8,7 +8,7 @@ from functools import partial
 
 from planc_runtime.backend_support.fault_handles import CallbackHandle
 from planc_runtime.errors import NotSupported
-from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
+from planc_runtime.faults.interfaces import FaultTarget, FaultTopology, PausesItself
 from planc_runtime.interfaces.backend import (
     CanPause,
     ControlsWriteBack,
@@ -98,11 +98,13 @@ async def lose_unsynced(
 
 async def pause(node: FaultTarget, topology: FaultTopology) -> FaultHandle:
     """Pause a node. Healing resumes it."""
+    if node.state is not NodeState.RUNNING:
+        return CallbackHandle(skipped(f"{node.display_name} was already {node.state.value}"))
+    if node.is_mock and isinstance(node, PausesItself):
+        return node.pause()
     world = topology.world
     if not isinstance(world, CanPause):
         raise NotSupported(world.name, "pause nodes")
-    if node.state is not NodeState.RUNNING:
-        return CallbackHandle(skipped(f"{node.display_name} was already {node.state.value}"))
     handle = await world.pause(node.machine)
     node.forget()
     return handle

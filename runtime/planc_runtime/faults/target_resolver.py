@@ -13,10 +13,10 @@ from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.entities import Mock
-from planc_runtime.plan.expr import Expr, value_of
+from planc_runtime.plan.expr import Expr, NamedValue, value_of
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.node_targets import AnyOf, Clients, NodeGroup, Others, nodes_in
-from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
@@ -89,9 +89,6 @@ def _resolve(
     found: dict[int, tuple[FaultTarget, ...]] = {}
     # Explicit targets are resolved first, because `others` means the remaining nodes.
     for position, target in sorted(enumerate(targets), key=lambda pair: _is_others(pair[1])):
-        if isinstance(target, Mock):
-            found[position] = (target.value(context.scope(rng)),)
-            continue
         taken = [node for side in found.values() for node in side if not node.is_mock]
         found[position] = resolve_nodes(target, context, topology, rng, taken, began)
     sides = tuple(found[position] for position in range(len(targets)))
@@ -115,13 +112,33 @@ def resolve_nodes(
     taken: Sequence[FaultTarget] = (),
     began: float | None = None,
 ) -> tuple[FaultTarget, ...]:
-    """Return the nodes of a target. `began` is the start time of a statement that has been
+    """Return the nodes or mocks of a target. `began` is the start time of a statement that has been
     waiting.
     """
     scope = context.scope(rng, taken)
-    named = nodes_in(target, scope if began is None else replace(scope, since=began))
+    if began is not None:
+        scope = replace(scope, since=began)
+    members = (
+        target.targets if isinstance(target, NodeGroup) and target.how == "group" else (target,)
+    )
     known = {(p.cluster, p.name): p for p in topology.nodes()}
-    return tuple(known[node.cluster, node.name] for node in named)
+    found: list[FaultTarget] = []
+    for member in members:
+        if (mock := _mock_in(member, scope)) is not None:
+            found.append(mock)
+        else:
+            found += (known[node.cluster, node.name] for node in nodes_in(member, scope))
+    return tuple(dict.fromkeys(found)) if len(members) > 1 else tuple(found)
+
+
+def _mock_in(target: Expr, scope: Scope) -> FaultTarget | None:
+    """Return the mock that a target names, also through a variable or a parameter."""
+    named: Any = target
+    while isinstance(named, NamedValue):
+        named = named.known
+    if isinstance(named, Mock):
+        named = named.value(scope)
+    return named if getattr(named, "is_mock", False) is True else None
 
 
 def drawn(amount: Any, rng: Random) -> Any:

@@ -131,6 +131,8 @@ class RestartedNodes:
             if end is None or any(start < each <= end for each in ends):
                 continue
             for target in fault.nodes:
+                if target.is_mock:
+                    continue
                 later = (
                     each.record.start
                     for each in restarts[position + 1 :]

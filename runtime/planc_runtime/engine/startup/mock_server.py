@@ -1,7 +1,7 @@
 """Mock HTTP servers, which respond as the plan declares and record their requests.
 
 A mock is not a node. It runs in the controller's process, on a host of its own, so that
-`MOCK.requests` is always exact.
+`MOCK.requests` is always exact. Its requests and its place in a sequence therefore survive a crash.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from typing import Any
 
 import h11
 
+from planc_runtime.backend_support.fault_handles import CallbackHandle
 from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.picklable_snapshots import MockSnapshot
 from planc_runtime.engine.nodes.template_rendering import (
@@ -30,10 +31,13 @@ from planc_runtime.engine.nodes.topology import Topology, mock_host
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.mock_connection import InvalidResponse, MockConnection, Response
 from planc_runtime.engine.startup.mock_forwarding import Forwarder, NotForwarded
+from planc_runtime.engine.startup.mock_listener import MockListener
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.errors import CannotRun
 from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.interfaces.backend import FaultHandle
+from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
+from planc_runtime.interfaces.node import NodeState
 from planc_runtime.plan.entities import Forwarding, Mock, MockReply, MockRoute
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.nodeset import Records
@@ -48,6 +52,7 @@ class MockServer:
     """An HTTP/1.1 server for one mock."""
 
     is_mock = True
+    restarting = False
     was_flushed = False
     cluster = ""
 
@@ -69,7 +74,7 @@ class MockServer:
         self._matched: set[MockRoute] = set()
         self._has_fallen_back = False
         self._rng: Random = self._context.rng("mock", mock.name)
-        self._server: asyncio.Server | None = None
+        self._listener: MockListener | None = None
         self._reply_counts: dict[int, int] = {}
         self.address = ""
         self.port = 0
@@ -125,12 +130,13 @@ class MockServer:
         context = self._topology.world.host(host)
         self._topology.hosts[host] = None
         await self._faults.extend_to_new_hosts()
-        loop = asyncio.get_running_loop()
-        await loop.create_task(self._open(host), context=context)
+        await asyncio.create_task(self._find_address(host), context=context)
+        self._listener = MockListener(self.name, self.address, self.port, context, self._serve)
+        await self._listener.listen()
 
     async def close(self) -> None:
-        if self._server is not None:
-            self._server.close()
+        if self._listener is not None:
+            self._listener.stop_listening()
         # With a fallback, a mistyped route causes no 404 that would reveal it.
         for route in self._mock.routes:
             if self._has_fallen_back and route not in self._matched:
@@ -143,7 +149,7 @@ class MockServer:
         if remark not in self._recorder.summary.remarks:
             self._recorder.summary.remarks.append(remark)
 
-    async def _open(self, host: str) -> None:
+    async def _find_address(self, host: str) -> None:
         requested_port = self._mock.port or 0
         try:
             found = await asyncio.get_running_loop().getaddrinfo(host, requested_port or PORT)
@@ -153,11 +159,43 @@ class MockServer:
                 await self._topology.world.create_node(host, {"http": requested_port})
             ).placement
             self.address, self.port = placement.address, placement.ports["http"]
-        try:
-            self._server = await asyncio.start_server(self._serve, self.address, self.port)
-        except OSError as error:
-            where = f"{self.address}:{self.port}"
-            raise CannotRun(f"mock {self._mock.name!r} cannot listen on {where}: {error}") from None
+
+    # --- faults ---------------------------------------------------------------------------------
+
+    @property
+    def _process(self) -> MockListener:
+        assert self._listener is not None, "faults follow the start of the mocks"
+        return self._listener
+
+    @property
+    def state(self) -> NodeState:
+        return self._process.state
+
+    async def start(self) -> Evidence:
+        await self._process.listen()
+        return installed(f"the mock {self.name} listens on {self.address}:{self.port}")
+
+    async def kill(self) -> Evidence:
+        return self._end(NodeState.CRASHED)
+
+    async def stop(self) -> Evidence:
+        return self._end(NodeState.STOPPED)
+
+    def _end(self, state: NodeState) -> Evidence:
+        self._process.end(state)
+        return installed(f"the mock {self.name} has closed its port and its connections")
+
+    def pause(self) -> FaultHandle:
+        async def resume() -> Evidence:
+            if self.state is not NodeState.PAUSED:
+                return skipped(f"{self.name} was already {self.state.value}")
+            self._process.resume()
+            return installed(f"the mock {self.name} answers again")
+
+        self._process.pause()
+        return CallbackHandle(installed(f"the mock {self.name} holds its requests"), resume)
+
+    # --- requests -------------------------------------------------------------------------------
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         connection = MockConnection(reader, writer)
@@ -172,6 +210,7 @@ class MockServer:
 
     async def _exchange(self, connection: MockConnection, writer: asyncio.StreamWriter) -> bool:
         request = await connection.read_request()
+        await self._process.wait_while_paused()
         request["at"] = self._context.now()
         self.requests.append(request)
         if connection.body_problem:
@@ -179,7 +218,9 @@ class MockServer:
         if self.before_answer is not None:
             await self.before_answer(request)
         try:
-            if (response := await self._answer(request)) is None:
+            response = await self._answer(request)
+            await self._process.wait_while_paused()
+            if response is None:
                 writer.transport.abort()
                 return False
             if isinstance(response, Forwarding):
