@@ -25,6 +25,34 @@ def cluster(
     return _ClusterResolver(resolver, node, key, scope, own).model()
 
 
+def settings(
+    body: SettingsBlock, scope: Scope, members: tuple[m.Nodes, ...], *, is_complete: bool
+) -> tuple[tuple[str, m.Expression], ...]:
+    """Resolve `set PARAM = VALUE`, which must match a parameter of one of the services.
+
+    Unless `is_complete`, a line of nodes is invalid, so that parameters may be missing.
+    """
+    resolver = body.resolver
+    services = [resolver.names.model(member.service.key) for member in members]
+    known = dict(p for s in services if isinstance(s, m.Service) for p in s.params)
+    lines = body.settings("set")
+    names = [line.arguments[0] for line in lines if isinstance(line.arguments[0], n.Name)]
+    body.unique(names, f"{body.what} sets")
+
+    def value_of(name: n.Name, value: n.Expr) -> m.Expression:
+        if name.id in known:
+            return resolver.like(value, scope, known[name.id], f"the parameter `{name.id}`")
+        if is_complete:
+            message = f"no service of {body.what} has a parameter `{name.id}`"
+            body.problems.unknown("unknown-parameter", name.span, message, name.id, known)
+        return resolver.analyse(value, scope)
+
+    return tuple(
+        (name.id, value_of(name, line.arguments[1]))
+        for name, line in zip(names, lines, strict=True)
+    )
+
+
 class _ClusterResolver:
     def __init__(
         self, resolver: ExpressionResolver, node: n.Cluster, key: str, scope: Scope, own: bool
@@ -57,13 +85,14 @@ class _ClusterResolver:
                 f"{self.body.what} has no nodes",
                 "add `nodes 3 of SERVICE`",
             )
+        is_complete = len(members) == len(self.body.every(n.Nodes))
         retransmit = self.body.setting("retransmit")
         cluster = m.Cluster(
             span=self.node.span,
             key=self.key,
             name=self.node.name.id,
             members=members,
-            settings=self.settings(members),
+            settings=settings(self.body, self.scope, members, is_complete=is_complete),
             links=self.links(),
             retransmit=self.resolver.number(
                 retransmit, self.scope, "duration", "`retransmit`", positive=True
@@ -174,36 +203,6 @@ class _ClusterResolver:
         self.names[name] = line.span
 
     # --- settings -------------------------------------------------------------------------------
-
-    def settings(self, members: tuple[m.Nodes, ...]) -> tuple[tuple[str, m.Expression], ...]:
-        """Resolve `set PARAM = VALUE`, which must match a parameter of one of the services."""
-        services = [self.resolver.names.model(member.service.key) for member in members]
-        known = dict(p for s in services if isinstance(s, m.Service) for p in s.params)
-        lines = self.body.settings("set")
-        names = [line.arguments[0] for line in lines if isinstance(line.arguments[0], n.Name)]
-        self.body.unique(names, f"{self.body.what} sets")
-        complete = len(members) == len(self.body.every(n.Nodes))
-        return tuple(
-            (name.id, self.setting(name, line.arguments[1], known, complete))
-            for name, line in zip(names, lines, strict=True)
-        )
-
-    def setting(
-        self, name: n.Name, value: n.Expr, known: dict[str, m.Expression], complete: bool
-    ) -> m.Expression:
-        if name.id in known:
-            return self.resolver.like(
-                value, self.scope, known[name.id], f"the parameter `{name.id}`"
-            )
-        if complete:
-            self.problems.unknown(
-                "unknown-parameter",
-                name.span,
-                f"no service of {self.body.what} has a parameter `{name.id}`",
-                name.id,
-                known,
-            )
-        return self.resolver.analyse(value, self.scope)
 
     def links(self) -> m.NormalLinks | None:
         line = self.body.only(n.NormalLinks)

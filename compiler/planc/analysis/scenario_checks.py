@@ -9,6 +9,7 @@ from functools import partial
 from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.alias_resolver import check_moving_names
+from planc.analysis.changed_clusters import with_dependents
 from planc.analysis.cross_service_resolver import check_selections
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.image_resolver import has_configured_image
@@ -83,7 +84,9 @@ class _ScenarioChecker:
             self.check_operations()
             self.check_faults()
         # A scenario's cluster replaces the file-level cluster of that name, for workloads as well.
-        own = {each.name for each in self.scenario.own_clusters}
+        registry = self.resolver.names.registry
+        own_clusters = with_dependents(self.scenario.own_clusters, clusters, registry)
+        own = {each.name for each in own_clusters}
         mocks = [each.key for each in self.all_dependencies(clusters) if isinstance(each, m.Mock)]
         injections = [each for each in self.items if isinstance(each, m.FaultInjection)]
         self.check_capabilities(injections)
@@ -93,6 +96,7 @@ class _ScenarioChecker:
             check_moving_names(self.resolver, injections, list(started.values()))
         return self.scenario.changed(
             clusters=tuple(each.key for each in clusters if each.name not in own),
+            own_clusters=own_clusters,
             mocks=tuple(mocks),
             capabilities=tuple(sorted({name for each in injections for name in each.capabilities})),
         )

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from planc import model as m
 from planc.analysis import constant_folding
+from planc.analysis.changed_clusters import changed_cluster, original_of
 from planc.analysis.cluster_resolver import cluster
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.implied_declarations import check_own_clusters
@@ -43,6 +44,7 @@ class _ScenarioResolver:
         self.node = node
         self.position = position
         self.body = SettingsBlock(resolver, "the scenario", node.body)
+        self.plan_symbols = file
         self.file = self.with_own_clusters(file)
         self.scope = Scope(self.file, incomplete=self.body.broken)
 
@@ -67,6 +69,8 @@ class _ScenarioResolver:
 
     def own_cluster(self, symbol: Symbol) -> m.Cluster | None:
         assert isinstance(symbol.node, n.Cluster)
+        if original := original_of(symbol.node, self.plan_symbols):
+            return changed_cluster(self.resolver, symbol.node, symbol.key, self.scope, original)
         return cluster(self.resolver, symbol.node, symbol.key, self.scope, own=True)
 
     # --- the scenario -----------------------------------------------------------------------------

@@ -268,6 +268,8 @@ class Cluster(Declaration):
     """The key of each node's service, in the same order."""
     counted: bool = True
     """Whether `node_names` is complete."""
+    original: Reference | None = None
+    """The plan's cluster of which this is a scenario's copy, perhaps with other parameters."""
 
 
 # --- clients and workloads ----------------------------------------------------------------------

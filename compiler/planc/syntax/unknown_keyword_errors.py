@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 
 from planc.diagnostics.diagnostic import Diagnostic, Edit
 from planc.diagnostics.spelling import did_you_mean, nearest
@@ -56,7 +57,11 @@ def wrong_first_word(
             fix=(Edit(span, word.lower()),),
         )
     if allowed_blocks := blocks_allowing(word):
-        return _misplaced(span, word, allowed_blocks, here)
+        found = _misplaced(span, word, allowed_blocks, here)
+        if inside == "scenario" and word in ("extend", "param"):
+            help = "to change a parameter here, write `cluster NAME { set PARAM = VALUE }`"
+            return replace(found, help=help)
+        return found
     suggestion = nearest(word, valid_keywords)
     return Diagnostic(
         "PLC0102",

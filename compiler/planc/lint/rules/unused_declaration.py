@@ -41,6 +41,8 @@ from planc.lint.rule_inputs import Subject
 )
 def check(plan: Subject) -> Iterator[Finding]:
     keys = {key for each in plan.plan.scenarios for key in (*each.clusters, *each.mocks)}
+    for scenario in plan.plan.scenarios:
+        keys.update(each.original.key for each in scenario.own_clusters if each.original)
     # A default cluster or workload uses a declaration without a line that names it.
     for each in plan.plan.declarations:
         if isinstance(each, m.Cluster | m.Workload) and each.is_implied:

@@ -34,6 +34,7 @@ _IGNORED = {
     "node_services",
     "counted",
     "is_implied",
+    "original",
     "has_over",
     "is_http_status",
     "is_returned_value",

@@ -271,6 +271,8 @@ class DeclarationBinder(StatementBinder):
                 case n.Cases(columns=columns):
                     for column in columns:
                         self.local(column, "column", each, node.span.start)
+                case n.Cluster(name=name) if not any(isinstance(e, n.Nodes) for e in each.body):
+                    self.declared(name, "cluster")  # It only sets parameters of that cluster.
                 case n.Cluster(name=name):
                     self.local(name, "cluster", each, node.span.start)
         self.workloads = tuple(_workloads_in(node.body))
