@@ -101,6 +101,7 @@ from planc_runtime.plan.call_conditions import answers as answers
 from planc_runtime.plan.call_conditions import fails as fails
 from planc_runtime.plan.call_conditions import succeeds as succeeds
 from planc_runtime.plan.call_conditions import times_out as times_out
+from planc_runtime.plan.command_arguments import each_argument as each_argument
 from planc_runtime.plan.compose_reference import compose as compose
 from planc_runtime.plan.compound_expr import between as between
 from planc_runtime.plan.compound_expr import both as both

@@ -8,6 +8,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 
 from planc import model as m
+from planc.analysis.command_resolver import command
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.form_resolver import with_form
 from planc.analysis.hidden_field_checks import FieldScope
@@ -307,7 +308,7 @@ class CallResolver:
     def exec(self, node: n.ExecCall, scope: Scope) -> m.ExecCall:
         return m.ExecCall(
             span=node.span,
-            command=self.resolver.text(node.command, scope, "a command"),
+            command=command(self.resolver, node.command, scope, "a command"),
             on=self.resolver.functions.nodes(node.on, scope) if node.on else None,
         )
 

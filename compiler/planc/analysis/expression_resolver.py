@@ -14,6 +14,7 @@ from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scope import Local, Scope
 from planc.analysis.symbol_tables import Symbol
 from planc.analysis.type_compatibility import describe_type, fits
+from planc.diagnostics import Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.vocabulary import MEASURES, UNITS
@@ -52,8 +53,13 @@ class ExpressionResolver(ResolverBase):
                 return m.Constant(span=span, type="none", value=None, written="none")
             case n.Text():
                 return self.template(node, scope)
-            case n.PeersText(template=template, separator=separator):
-                return self.peers(node, template, " " if separator is None else separator, scope)
+            case n.PeersText(template=template, separator=str() as separator):
+                return self.peers(node, template, separator, scope)
+            case n.PeersText():
+                message = "`peers` without `join` gives separate arguments, but this is no command"
+                help = 'write `join ","` after its string'
+                self.problems.report("list-in-command", span, message, help=help)
+                return self.placeholder(span)
             case n.Name():
                 check_hidden_field(self.problems, node.id, span, scope)
                 return self.names.name(node, scope)
@@ -112,6 +118,14 @@ class ExpressionResolver(ResolverBase):
         return m.Template(span=node.span, type="text", parts=parts)
 
     def interpolation(self, node: n.Expr, scope: Scope) -> m.Expression:
+        if isinstance(node, n.EachOf):
+            self.problems.report(
+                "list-in-command",
+                node.span,
+                "`each of` gives separate arguments, but this string is no command",
+                help="remove `each of`, which inserts the list as JSON",
+                severity=Severity.WARNING,
+            )
         found = self.analyse(node, scope)
         if found.type in _NOT_INTERPOLATED:
             self.problems.report(
@@ -125,7 +139,13 @@ class ExpressionResolver(ResolverBase):
         return found
 
     def peers(
-        self, node: n.PeersText, template: n.Text, separator: str, scope: Scope
+        self,
+        node: n.PeersText,
+        template: n.Text,
+        separator: str,
+        scope: Scope,
+        *,
+        is_split: bool = False,
     ) -> m.Expression:
         in_steps = any(each.in_after_ready for each in scope.chain())
         if not in_steps and (scope.find("node") is None or scope.find("param") is None):
@@ -137,6 +157,9 @@ class ExpressionResolver(ResolverBase):
             )
             return self.placeholder(node.span)
         peer_fields = {word: Local("word", "any") for word in PEER_WORDS}
+        # `data` is a common name, so that of the plan takes precedence.
+        if not scope.declares("data"):
+            peer_fields["data"] = Local("word", "any")
         inner = scope.inner({**peer_fields, "port": scope.find("port") or Local("word")})
         resolved = self.template(template, inner)
         when = None
@@ -150,7 +173,7 @@ class ExpressionResolver(ResolverBase):
             type="text",
             template=resolved,
             separator=separator,
-            split=in_steps,
+            split=in_steps or is_split,
             when=when,
         )
 

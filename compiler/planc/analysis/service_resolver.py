@@ -8,6 +8,7 @@ from planc import model as m
 from planc.analysis.after_ready_resolver import after_ready
 from planc.analysis.call_outcome_resolver import resolve_has, response_scope
 from planc.analysis.call_resolver import CallResolver, with_words
+from planc.analysis.command_resolver import command
 from planc.analysis.env_file_resolver import env_files
 from planc.analysis.expression_resolver import PEER_WORDS, ExpressionResolver
 from planc.analysis.hidden_field_checks import FieldScope
@@ -89,7 +90,7 @@ class _ServiceResolver:
             key=self.symbol.key,
             name=self.symbol.name,
             folder=self.symbol.file.folder,
-            command=self.text("command"),
+            command=self.command("command"),
             args=tuple(
                 self.args(e) for e in body.every(n.Setting) if e.word in ("args", "args_once")
             ),
@@ -118,7 +119,7 @@ class _ServiceResolver:
             hooks=hooks(body, self.calls, self.scope, self.port_names),
             after_ready=after_ready(body, Scope(self.symbol.file)),
             image=image(body, self.scope, self.pairs("arg", body.settings("arg"))),
-            entrypoint=self.text("entrypoint"),
+            entrypoint=self.command("entrypoint"),
             mortal=body.has_flag("mortal"),
             sandbox=body.has_flag("sandbox"),
             tolerates=tolerance(body),
@@ -161,7 +162,7 @@ class _ServiceResolver:
         text, *when = line.arguments
         return m.Args(
             span=line.span,
-            text=self.resolver.text(text, scope, "`args`"),
+            text=command(self.resolver, text, scope, "`args`"),
             when=condition(self.resolver, when[0], scope, "the condition after `when`")
             if when
             else None,
@@ -172,10 +173,14 @@ class _ServiceResolver:
         """Resolve a setting that can be repeated. Several lines become one list."""
         what = f"`{word.replace('_', ' ')}`"
         lines = self.body.settings(word)
-        found = tuple(self.resolver.text(line.arguments[0], scope, what) for line in lines)
+        found = tuple(command(self.resolver, line.arguments[0], scope, what) for line in lines)
         if len(found) < 2:
             return found[0] if found else None
         return m.ListOf(span=found[0].span, type="list", items=found)
+
+    def command(self, word: str) -> m.Expression | None:
+        node = self.body.setting(word)
+        return command(self.resolver, node, self.launch_scope, f"`{word}`") if node else None
 
     def text(self, word: str) -> m.Expression | None:
         node = self.body.setting(word)
@@ -396,7 +401,7 @@ class _ServiceResolver:
             name=node.name.id,
             sentence=self.resolver.plain(node.sentence, "the description of a planted bug"),
             env=self.pairs("env", body.settings("env")),
-            args=self.resolver.text(args, self.launch_scope, "`args`") if args else None,
+            args=command(self.resolver, args, self.launch_scope, "`args`") if args else None,
             params=tuple(changed),
         )
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from planc import model as m
+from planc.analysis import command_resolver
 from planc.analysis.scope import Local, Scope
 from planc.analysis.service_resolver import NODE_WORDS
 from planc.analysis.settings_reader import SettingsBlock
@@ -40,7 +41,7 @@ def suite(body: SettingsBlock, symbol: Symbol, cluster: m.Reference | None) -> m
         key=symbol.key,
         name=symbol.name,
         cluster=cluster,
-        command=resolver.text(command, scope, "`command`"),
+        command=command_resolver.command(resolver, command, scope, "`command`"),
         env=body.pairs("env", body.settings("env"), scope),
         timeout=resolver.amount(timeout, outer, "duration", "`timeout`", positive=True)
         if timeout

@@ -44,7 +44,7 @@ PLANC = frozenset(
         "mock", "route", "reply", "forward_to", "clients", "machine", "transition", "schedule",
         "interleaving", "turn", "http", "tcp_open", "log_line", "request",
         "command", "redis", "line", "query", "transaction", "python", "let", "var", "text",
-        "peers", "project", "both", "either",
+        "peers", "each_argument", "project", "both", "either",
         "negate", "is_in", "contains", "matches", "or_none", "or_else", "if_else", "record",
         "items", "of_items",
         "between", "node", "any_of", "each", "all_of", "zone", "others", "group", "links_of",

@@ -91,6 +91,8 @@ class Peer(HasAddresses):
     zone: str | None = None
     address6: str | None = None
     spare: bool = False
+    data: str = ""
+    """The path of its data directory, as that node sees it."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,13 +5,15 @@ from __future__ import annotations
 import shlex
 from collections.abc import Mapping
 from dataclasses import replace
+from itertools import product
 from typing import Any
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.builtin_functions import Peers
+from planc_runtime.plan.command_arguments import EachArgument
 from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.compound_expr import Text, deep_value, distinct_names
-from planc_runtime.plan.expr import value_of
+from planc_runtime.plan.expr import describe, value_of
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.written_cells import inserted_text
 
@@ -42,13 +44,22 @@ def commands_in(setting: Any) -> list[Any]:
 
 
 def render_argv(command: Any, scope: Scope) -> tuple[str, ...]:
+    """Return the program and the arguments of a command. See `render_arguments`."""
+    argv = render_arguments(command, scope)
+    if not argv and isinstance(command, Text):
+        help = "write the program before the list"
+        raise CannotRun(f"the command {describe(command)} has only empty lists", help=help)
+    return argv
+
+
+def render_arguments(command: Any, scope: Scope) -> tuple[str, ...]:
     """Split a command as a shell would, and substitute its values afterwards.
 
     A value that contains spaces or quotes therefore stays one argument.
     """
     values: list[tuple[Any, Scope]] = []
-    marked = _with_placeholders(command, values, scope)
-    return tuple(_fill_placeholders(argument, values) for argument in shlex.split(marked))
+    words = shlex.split(_with_placeholders(command, values, scope))
+    return tuple(argument for word in words for argument in _fill_placeholders(word, values))
 
 
 def with_split_peers(template: Any) -> Any:
@@ -72,13 +83,18 @@ def _with_placeholders(thing: Any, values: list[tuple[Any, Scope]], scope: Scope
     return chr(_FIRST_PLACEHOLDER + len(values) - 1)
 
 
-def _fill_placeholders(argument: str, values: list[tuple[Any, Scope]]) -> str:
-    pieces = []
-    for character in argument:
+def _fill_placeholders(word: str, values: list[tuple[Any, Scope]]) -> list[str]:
+    """Return the argument that a word stands for, or one for each item of its `each of`."""
+    choices: list[list[str]] = []
+    for character in word:
         position = ord(character) - _FIRST_PLACEHOLDER
-        is_placeholder = 0 <= position < len(values)
-        pieces.append(render_template(*values[position]) if is_placeholder else character)
-    return "".join(pieces)
+        if not 0 <= position < len(values):
+            choices.append([character])
+            continue
+        thing, scope = values[position]
+        is_list = isinstance(thing, EachArgument)
+        choices.append(thing.value(scope) if is_list else [render_template(thing, scope)])
+    return ["".join(pieces) for pieces in product(*choices)]
 
 
 def plain(thing: Any, scope: Scope) -> Any:

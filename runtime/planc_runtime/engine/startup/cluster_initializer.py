@@ -87,4 +87,4 @@ class ClusterStarter:
 def _peer(node: ClusterNode) -> dict[str, Any]:
     """Return the variables of a `peers` template for one node."""
     fields = {name: node.field(name) for name in ("name", "ip", "port", "zone", "index", "spare")}
-    return {**fields, "ip6": node.ip6}
+    return {**fields, "ip6": node.ip6, "data": node.field("data")}

@@ -23,6 +23,7 @@ from planc_runtime.engine.nodes.program_lookup import (
 from planc_runtime.engine.nodes.template_rendering import (
     commands_in,
     number,
+    render_arguments,
     render_argv,
     render_template,
     render_templates,
@@ -243,7 +244,7 @@ def _with_args(launch: Launch, service: Service, plant: PlantedBug | None, scope
         lines.append(Args(plant.args))
 
     def extended(chosen: Iterable[Args]) -> Launch:
-        words = tuple(word for each in chosen for word in render_argv(each.text, scope))
+        words = tuple(word for each in chosen for word in render_arguments(each.text, scope))
         if launch.argv:
             return replace(launch, argv=launch.argv + words)
         return replace(launch, extra_args=words)
@@ -295,6 +296,7 @@ def _peer(node: ClusterNode) -> Peer:
         node.zone,
         placement.address6,
         node.spare,
+        str(placement.data),
     )
 
 
@@ -314,6 +316,7 @@ def template_variables(node: ClusterNode, info: NodeInfo) -> dict[str, Any]:
             "zone": p.zone,
             "index": index,
             "spare": p.spare,
+            "data": p.data,
         }
         for index, p in enumerate(info.peers, start=1)
     ]

@@ -8,7 +8,7 @@ from typing import Any
 
 from planc_runtime.engine.nodes.template_rendering import (
     plain,
-    render_argv,
+    render_arguments,
     render_template,
     render_templates,
 )
@@ -80,5 +80,5 @@ def render_release(
         tuple(str(config.root / path) for path in release.values_files),
         plain(dict(release.values), scope),
         render_templates(plant.env, scope) if plant else {},
-        render_argv(plant.args, scope) if plant and plant.args is not None else (),
+        render_arguments(plant.args, scope) if plant and plant.args is not None else (),
     )

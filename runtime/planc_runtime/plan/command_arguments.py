@@ -1,0 +1,41 @@
+"""`{each of LIST}`, which gives a command one argument for each item."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Any
+
+from planc_runtime.errors import CannotRun
+from planc_runtime.plan.expr import Expr, describe, only_expressions, value_of
+from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.value_formatting import as_text, show
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class EachArgument(Expr):
+    items: Any
+
+    def value(self, scope: Scope) -> list[str]:
+        found = value_of(self.items, scope)
+        if isinstance(found, NodeSet):
+            # Nodes are one value wherever they are inserted, which the compiler warns about.
+            return [as_text(found)]
+        if not isinstance(found, list | tuple):
+            raise CannotRun(
+                f"`{self.describe()}` needs a list, but its value is {show(found)}",
+                help='write the arguments as a list, such as ["--level", "3"], or remove `each of`',
+            )
+        return [as_text(value_of(each, scope)) for each in found]
+
+    def describe(self) -> str:
+        return f"each of {describe(self.items)}"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(self.items)
+
+
+def each_argument(items: Any) -> Expr:
+    """Insert each item of a list into a command as an argument of its own."""
+    return EachArgument(items)
