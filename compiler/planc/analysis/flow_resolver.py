@@ -141,7 +141,7 @@ def _call(flow: _Flow, node: n.FlowCall, scope: Scope) -> m.FlowCall:
     if node.name is not None:
         has_value = flow.has_value(node)
         fields, accepts = result_use(flow.node, node.name, flow.protocol, has_returns=has_value)
-    reads_response = bool(set(fields) - {VALUE_FIELD})
+    reads_response = accepts != "none" or bool(set(fields) - {VALUE_FIELD})
     _check_operation(flow, node, needs_value=flow.protocol.answers and not reads_response)
     every = _duration(client, node.every, scope, "the interval")
     within = _duration(client, node.within, scope, "the deadline")

@@ -36,7 +36,9 @@ def result_use(
     fields = tuple(each for each in known if each in read)
     if not has_returns:
         is_tested = not read.isdisjoint((*_STATUS_FIELDS, *OUTCOME_FIELDS))
-        return fields, "response" if is_tested else "none"
+        # A name that nothing reads has one purpose: it lets the call fail.
+        is_unread = sum(each == name for each in walk(flow)) == 1
+        return fields, "response" if is_tested or is_unread else "none"
     tested = set(_tested_endings(flow, name))
     if not tested.isdisjoint(_ERRORS):
         return fields, "response"

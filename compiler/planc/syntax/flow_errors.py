@@ -46,7 +46,7 @@ def statement_in_flow(context: ErrorContext) -> Diagnostic | None:
         return None
     if rewrite := suggest_rewrite(line, FLOW):
         return rewrite
-    starts = {words[0], " ".join(words[:2])}
+    starts = {words[0], " ".join(words[:2]), *({"together"} & set(words))}
     reason, help = next((_REASONS[each] for each in _REASONS if starts & set(each)), _OF_SCENARIO)
     return Diagnostic(
         "PLC0137",

@@ -21,6 +21,7 @@ from planc_runtime.plan.expr import BINARY, Binary, Expr, Field, NamedValue, Var
 from planc_runtime.plan.scope import Scope, SystemView
 from planc_runtime.plan.value_formatting import as_text
 from planc_vocabulary.repeated_messages import Repeated
+from planc_vocabulary.scenario_facts import LATENCY_FIELD
 
 Names = Any
 """A mapping from names to values, or a tuple of values; see `ExprCompiler.positions`."""
@@ -126,6 +127,8 @@ class ExprCompiler:
             raise NotCompilable
 
         if isinstance(key, str) and type(expr.owner) is Var:
+            if key == LATENCY_FIELD:
+                raise NotCompilable  # After `let r = call` in a flow, it is no field of the value.
             return self._field_of_name(expr.owner.name, key)
 
         def get(names: Names) -> Any:

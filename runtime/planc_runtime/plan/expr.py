@@ -12,8 +12,10 @@ from __future__ import annotations
 
 import operator
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from enum import IntEnum, auto
+from functools import partial
 from typing import Any, NoReturn
 
 from planc_runtime.errors import PlancError
@@ -26,7 +28,7 @@ from planc_runtime.plan.scope import Incomparable, Missing, NotObserved, Scope, 
 from planc_runtime.plan.sourcemap import assigned_name
 from planc_runtime.plan.value_formatting import show
 from planc_vocabulary.excuses import Excused
-from planc_vocabulary.scenario_facts import VALUE_FIELD
+from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
 
 
 class Binding(IntEnum):
@@ -328,37 +330,23 @@ class Field(Expr):
     """Match it with `key=str("name")`, because comparing a computed key builds an expression."""
 
     def value(self, scope: Scope) -> Any:
+        owner, key = self.owner, value_of(self.key, scope)
+        if isinstance(owner, CallResult):
+            return _of_result(owner, key, partial(owner.part, key, scope), scope)
+        if isinstance(owner, Var) and (response := owner.response(scope)):
+            return _of_result(
+                owner, key, partial(_part_in_flow, owner, key, response, scope), scope
+            )
+        found = owner.value(scope)
         try:
-            return self._own_field(scope)
-        except Missing:
-            owner, key = self.owner, self.key
-            if not isinstance(key, str):
+            return value_of(field_of(found, key), scope)
+        except Missing as missing:
+            if isinstance(missing, NotObserved) or not _is_node_status(owner, scope):
                 raise
-            response = owner.response(scope) if isinstance(owner, Var) else {}
-            if key in response:
-                return value_of(response[key], scope)
-            if key != VALUE_FIELD or not (response or isinstance(owner, CallResult)):
-                raise
-            returned = owner.value(scope)
-            if isinstance(key, TestedName) and isinstance(returned, Mapping):
-                raise
-            return returned
+            raise NotObserved(f"{owner.describe()}: {missing.message}") from None
 
     def for_presence_test(self) -> Expr:
         return type(self)(self.owner, TestedName(self.key)) if type(self.key) is str else self
-
-    def _own_field(self, scope: Scope) -> Any:
-        if isinstance(self.owner, CallResult):
-            return value_of(self.owner.part(value_of(self.key, scope), scope), scope)
-        owner = self.owner.value(scope)
-        if isinstance(self.owner, Var) and owner == [] and self.key in self.owner.response(scope):
-            raise Missing("an empty list does not hide a field of its response")
-        try:
-            return value_of(field_of(owner, value_of(self.key, scope)), scope)
-        except Missing as missing:
-            if isinstance(missing, NotObserved) or not _is_node_status(self.owner, scope):
-                raise
-            raise NotObserved(f"{self.owner.describe()}: {missing.message}") from None
 
     def describe(self) -> str:
         if isinstance(self.key, str) and self.key.isidentifier():
@@ -367,6 +355,29 @@ class Field(Expr):
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(self.owner, self.key)
+
+
+def _of_result(result: Expr, key: Any, read: Callable[[], Any], scope: Scope) -> Any:
+    """Read a field of a call's result. Without a field `value`, that is the result itself."""
+    try:
+        return value_of(read(), scope)
+    except Missing:
+        if key != VALUE_FIELD:
+            raise
+        returned = result.value(scope)
+        if isinstance(key, TestedName) and isinstance(returned, Mapping):
+            raise
+        return returned
+
+
+def _part_in_flow(result: Var, key: Any, response: Mapping[str, Any], scope: Scope) -> Any:
+    """Return a field of the value, or else of the response, as `CallResult.part` does."""
+    if not isinstance(key, str) or key not in response:
+        return field_of(result.value(scope), key)
+    with suppress(Missing):
+        if key != LATENCY_FIELD and (value := result.value(scope)) != []:
+            return field_of(value, key)
+    return response[key]
 
 
 def _is_node_status(expr: Expr, scope: Scope) -> bool:

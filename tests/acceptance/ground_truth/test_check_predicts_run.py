@@ -391,9 +391,7 @@ scenario "s" {
   expect count(nodes(front)) == 1
 }
 """
-    (unknown,) = errors(project, text, None)
-    assert "`data.pg`" in unknown.help
-    assert not unknown.fix
+    assert errors(project, text, None) == []
     (unknown,) = errors(project, text.replace("restart pg", "restart ph"), None)
     assert "did you mean" not in unknown.help
     assert errors(project, text.replace("SET", "{url(data, http)}"), "sim") == []

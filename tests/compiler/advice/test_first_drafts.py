@@ -84,6 +84,10 @@ client: me(t) GET "/me" returns json header A "{t}" => me(t) GET "/me" header A 
 flow: eventually within 5s call show(v) has value.id == v => call show(v) until value.id == v within
 workload: mix show => mix show 100%
 workload: mix shop.show 100% => mix show 100%
+scenario: expect found has code == 200 => expect found.code == 200
+scenario: never within 2s n1.running => stays for 2s not (n1.running)
+mock: GET "/a" -> 429 2 times header A "1" then 200 => -> 429 header A "1" 2 times then 200
+mock: GET "/a" -> reset => GET "/a" -> none
 mock: GET "/a" returns 200 { a: 1 } => GET "/a" -> 200 json { a: 1 }
 mock: GET "/a" -> 503, 503, 200 delay 1s => GET "/a" -> 503 then 503 then 200 after 1s
 """
@@ -97,6 +101,7 @@ scenario: expect n1.metrics["a"] > 1 => `metric(n1, "NAME")`
 scenario: call show(1) => `call CLIENT.show(...)`
 workload: mix show("noisy") 100% => `noisy() flow {
 flow: expect call show(v) has v == 1 => use one of its fields
+scenario: mock billing { GET "/" -> 500 } => a route for each behaviour
 client: headers {; A: "b"; } => `header Authorization
 """
 

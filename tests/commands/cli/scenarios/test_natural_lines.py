@@ -57,6 +57,7 @@ client shop over http on port http {
   show(id)   GET "/{id}" returns json
   read(k)    GET "/{k}" returns json
   drop(id)   DELETE "/{id}"
+  refuse_all() POST "/refuse"
   timeout 1s
   %s
 }
@@ -125,6 +126,8 @@ FLOWS = [
     (DELETED + "let r = call read(id)\n expect r == none", ["keeps"]),
     (DELETED + "expect call read(id) has value == none", ["keeps", "errs"]),
     (CREATED + "expect call create(v) has code == 409", ["forgets"]),
+    (CREATED + "let ignored = call refuse_all()\n expect id != none", []),
+    ("let r = call echo({ latency: 9 })\n expect r.latency < 1s and r.value.latency == 9", []),
     (CREATED + "expect call show(id)", ["forgets"]),
     (CREATED + "expect call show(id) has value.id == id and latency < 1s", ["forgets"]),
     (CREATED + "let r = call show(id)\n expect r.code == 200 and r.value.id == id", ["forgets"]),
