@@ -15,6 +15,7 @@ from docutils import nodes
 from sphinx.application import Sphinx
 
 from planc.highlight import PlanLexer
+from planc.manual.pages import all_pages
 
 project = "planc"
 html_title = "planc"
@@ -104,7 +105,27 @@ def _label_cells(app: Sphinx, tree: nodes.document, name: str) -> None:
                     next(cell.findall(nodes.paragraph)).insert(0, label)
 
 
+def _write_plain_text(app: Sphinx, error: Exception | None) -> None:
+    """Offer the pages for users as Markdown, by the convention of https://llmstxt.org."""
+    if error is not None:
+        return
+    site, index = Path(app.outdir), (_FOLDER / "index.md").read_text("utf-8")
+    title, summary = index.split("\n\n")[:2]
+    outline, texts = [title, "", f"> {' '.join(summary.split())}"], []
+    for caption, names in contents(index).items():
+        pages = [f"{name}.md" for name in dict.fromkeys(names) if f"{name}.md" in all_pages()]
+        if pages:
+            outline += ["", f"## {caption}", ""]
+        for page in pages:
+            outline.append(f"- [{all_pages()[page][0].heading}]({page})")
+            texts.append((_FOLDER / page).read_text("utf-8"))
+            (site / page).write_text(texts[-1], "utf-8")
+    (site / "llms.txt").write_text("\n".join(outline) + "\n", "utf-8")
+    (site / "llms-full.txt").write_text("\n".join(dict.fromkeys(texts)), "utf-8")
+
+
 def setup(app: Sphinx) -> None:
     app.add_lexer("plan", PlanLexer)
     app.connect("source-read", _as_site)
     app.connect("doctree-resolved", _label_cells)
+    app.connect("build-finished", _write_plain_text)

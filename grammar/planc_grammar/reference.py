@@ -48,6 +48,15 @@ class Entry:
     """The grammar lines that the entry documents."""
 
     @property
+    def paragraphs(self) -> list[str]:
+        return re.split(r"\n\n+", "\n".join(self.prose).strip())
+
+    @property
+    def details(self) -> list[str]:
+        """The paragraphs that the manual leaves out."""
+        return [each for each in self.paragraphs if each.startswith(DETAIL)]
+
+    @property
     def extension(self) -> Extension | None:
         """The extension that the whole entry belongs to, or None if it has a core form."""
         named = self.title.split(", ")
@@ -103,8 +112,8 @@ def _add(entry: Entry, line: str) -> None:
 
 def render(entry: Entry) -> str:
     """Return an entry as Markdown: the rule and its example first, and then the details."""
-    rule, *others = re.split(r"\n\n+", "\n".join(entry.prose).strip())
-    details = "\n\n".join(each for each in others if not each.startswith(DETAIL))
+    rule, *others = entry.paragraphs
+    details = "\n\n".join(each for each in others if each not in entry.details)
     example = "\n".join(["```plan", *entry.example, "```"])
     parts = [rule, example, "\n".join(entry.settings), details.strip()]
     if extension := entry.extension:

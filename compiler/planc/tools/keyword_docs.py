@@ -38,15 +38,20 @@ def _entries() -> dict[str, list[Entry]]:
     return {word: leading.get(word) or others[word] for word in {**others, **leading}}
 
 
+def entries_of(keyword: str) -> list[Entry]:
+    """Return the entries whose rules begin with a keyword, or else those that contain it."""
+    return _entries().get(keyword, [])
+
+
 def describe_keyword(word: str, statement: str = "", block: str = "") -> str:
     """Return the reference text for a keyword as Markdown, or "" if there is none.
 
     `statement` and `block` are the keywords of the enclosing statement and block. They distinguish,
     for example, a client's `timeout` from a scenario's.
     """
-    found = _entries().get(word, [])
+    found = entries_of(word)
     if not found and statement:
-        found = _entries().get(statement, [])
+        found = entries_of(statement)
     if not found:
         return ""
     # The steps of a flow reuse the keywords of statements, and come first in the grammar.

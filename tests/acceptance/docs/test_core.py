@@ -11,7 +11,6 @@ from collections.abc import Iterator
 import pytest
 from markdown_it import MarkdownIt
 
-from planc.cli.output.word_help import explain_word
 from planc.optional.cli.verbs.init import starter_files
 from planc.optional.init.system_project import starters
 from planc_grammar.core import CORE, EXTENSIONS
@@ -95,12 +94,3 @@ def test_the_starters_of_servers_add_only_the_listed_keywords() -> None:
 )
 def test_a_word_counts_only_as_a_keyword(fragment: str, found: set[str]) -> None:
     assert keywords_in_fragment(fragment) == found
-
-
-def test_explain_names_the_extension_of_a_word() -> None:
-    note = "`flap` belongs to the extension for network faults. See docs/reference/faults.md."
-
-    assert note in explain_word("flap")
-    assert "`goodput` belongs to the extension for measures." in explain_word("goodput")
-    assert "`log` belongs to the extension for expectations." in explain_word("no log line")
-    assert "belongs to the extension" not in explain_word("crash")

@@ -1,4 +1,4 @@
-"""The language on one page: its plan runs, its lists compile, and every keyword is explained."""
+"""The language on one page: its plan runs, and its lists compile."""
 
 from __future__ import annotations
 
@@ -8,15 +8,12 @@ from pathlib import Path
 import pytest
 
 from planc.cli.main import main
-from planc.cli.output.word_help import explain_word
 from planc.diagnostics import Severity
 from planc.pipeline import check
-from planc_grammar.core import CORE, EXTENSIONS
-from planc_grammar.keywords import load_keywords
-from planc_grammar.reference import read_pages
+from planc_grammar.core import CORE, EXTENSIONS, extension_of
 from support.core_keywords import keywords_in, keywords_in_fragment
 
-PAGE = explain_word("language")
+PAGE = (Path(__file__).parents[3] / "docs/language.md").read_text("utf-8")
 SMALL_PLAN, *PARTS = (each.removeprefix("plan\n") for each in PAGE.split("```")[1::2])
 PLAN = "\n".join(PARTS)
 CORE_PART, _, EXTENSIONS_PART = PAGE.partition("## Extensions")
@@ -91,11 +88,6 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
-def test_the_command_prints_the_page_of_the_manual(capsys: pytest.CaptureFixture[str]) -> None:
-    assert main(["explain", "language"]) == 0
-    assert capsys.readouterr().out == (Path(__file__).parents[3] / "docs/language.md").read_text()
-
-
 def plan_with(place: str, line: str) -> str:
     """Return the page's declarations, with a line of a list in its place."""
     plan = PLAN.partition("scenario ")[0] + AROUND
@@ -142,7 +134,7 @@ def test_the_page_ends_with_the_extensions() -> None:
 
     assert listed == {(each.topic, each.page) for each in EXTENSIONS}
     for _, page, word in items:
-        assert f"See docs/{page}." in explain_word(word.strip("`"))
+        assert extension_of(word.strip("`")).page == page
 
 
 @pytest.mark.system
@@ -151,27 +143,3 @@ def test_the_plan_passes(project: Path, capfd: pytest.CaptureFixture[str]) -> No
 
     out = capfd.readouterr().out
     assert (status, "3 passed" in out) == (0, True), out
-
-
-def test_every_keyword_has_a_meaning_and_an_example(monkeypatch: pytest.MonkeyPatch) -> None:
-    pages = read_pages()
-    monkeypatch.setattr("planc.cli.output.word_help.read_pages", lambda: pages)
-    for word in (word for role in load_keywords().values() for word in role):
-        section = explain_word(word).partition("\n## ")[2]
-        meaning, example = section.split("```")[:2]
-        assert len(meaning.partition("\n")[2].split()) >= 5, word
-        assert re.search(rf"\b{word}\b", example), word
-
-
-def test_a_percentile_is_explained_with_its_measure() -> None:
-    assert explain_word("p99.9").startswith("# latency\n")
-
-
-def test_a_word_of_another_tool_leads_to_the_keyword(
-    project: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
-    assert main(["explain", "freeze"]) == 2
-    assert "did you mean `pause`?" in capsys.readouterr().err
-    (project / "client").mkdir()
-    assert main(["explain", "client"]) == 0
-    assert "A client defines a protocol" in capsys.readouterr().out

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from planc.manual.pages import all_pages
 from support.documents.blocks import ROOT
 
 pytestmark = [pytest.mark.system, pytest.mark.deterministic]
@@ -38,6 +39,16 @@ def test_every_page_is_on_the_site(site: Path) -> None:
     built = {file.relative_to(site).with_suffix("") for file in site.rglob("*.html")}
 
     assert pages - built == set()
+
+
+def test_the_plain_text_has_every_page_for_users(site: Path) -> None:
+    outline = (site / "llms.txt").read_text("utf-8")
+    listed = re.findall(r"(?m)^- \[.+\]\((\S+)\)$", outline)
+    whole = (site / "llms-full.txt").read_text("utf-8")
+
+    assert outline.startswith("# planc\n\n> ")
+    assert set(listed) == all_pages().keys() - {"index.md"}
+    assert [page for page in listed if (site / page).read_text("utf-8") not in whole] == []
 
 
 def _sources() -> list[Path]:

@@ -7,7 +7,6 @@ from pathlib import Path
 
 from planc.analysis.member_access_resolver import MOCK_FIELDS, NODE_FIELDS
 from planc.cli.main import VERBS
-from planc.cli.output.word_help import explain_word
 from planc.cli.run_options import run_parser
 from planc.config.schema import File, Gates, Lint, Profile
 from planc.vocabulary import HISTORY_PROPERTIES, MEASURES
@@ -58,22 +57,10 @@ def test_every_field_of_nodes_and_mocks_is_named() -> None:
     assert set(MOCK_FIELDS) <= fields["| a mock, `billing.url`"]
 
 
-def test_the_manual_and_explain_list_each_tag_that_changes_a_verdict() -> None:
+def test_the_manual_lists_each_tag_that_changes_a_verdict() -> None:
     documented = first_cells("README.md", "Tags that change a verdict")
-    explained = re.findall(r"(?m)^- `(\S+)`", explain_word("tags"))
 
-    assert sorted(documented) == sorted(explained) == sorted([*VERDICT_TAGS, "failed-3-of-10"])
-
-
-def test_only_explain_has_the_details_of_a_keyword() -> None:
-    assert "In detail: `after scenario`" in explain_word("after scenario")
-    assert "more than half of the watched time" in explain_word("always")
-    assert [page for page in PAGES.glob("*.md") if "In detail:" in page.read_text("utf-8")] == []
-
-
-def test_terms_of_the_output_are_explained() -> None:
-    assert "`reached:`" in explain_word("reach")
-    assert "`stress off`" in explain_word("burst")
+    assert sorted(documented) == sorted([*VERDICT_TAGS, "failed-3-of-10"])
 
 
 def test_every_command_is_named() -> None:

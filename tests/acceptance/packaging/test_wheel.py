@@ -15,6 +15,8 @@ from pathlib import Path
 
 import pytest
 
+from planc.manual.pages import all_pages
+
 pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -67,8 +69,8 @@ def installed(wheel: Path, tmp_path_factory: pytest.TempPathFactory) -> Installe
 
 
 def sources() -> set[str]:
-    """Return every file of the three packages by its name in a wheel."""
-    return {
+    """Return every file of the packages and of the manual, by its name in a wheel."""
+    return {f"planc/manual/docs/{page}" for page in all_pages()} | {
         path.relative_to((ROOT / package).parent).as_posix()
         for package in PACKAGES
         for path in (ROOT / package).rglob("*")
@@ -122,6 +124,10 @@ def test_the_installed_command_comes_from_the_wheel(installed: Installed) -> Non
     done = installed.run("-c", "import planc, planc_runtime; print(planc.__file__)")
     assert done.stdout.startswith(str(installed.site)), done.stderr
     assert installed.run("-m", "planc", "--help").returncode == 0
+
+
+def test_the_manual_can_be_read_with_only_the_wheel(installed: Installed) -> None:
+    assert "# Code coverage" in installed.run("-m", "planc", "explain", "coverage").stdout
 
 
 def test_the_init_project_works_with_only_the_wheel(installed: Installed) -> None:

@@ -109,7 +109,7 @@ def test_the_module_runs_and_knows_its_version() -> None:
 
 @pytest.mark.process
 def test_a_closed_pipe_is_no_failure() -> None:
-    command = f"{sys.executable} -m planc explain | head -1"
+    command = f"{sys.executable} -m planc explain codes | head -1"
     done = subprocess.run(["sh", "-c", command], capture_output=True, text=True, check=False)
     assert done.stdout.startswith("PLC")
     assert done.stderr == ""

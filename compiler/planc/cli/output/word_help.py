@@ -1,156 +1,136 @@
-"""Text of `planc explain WORD`: what a word of the language means, and lines that use it.
-
-Keywords are explained from the grammar's comments and the tables, which also generate the
-reference. A few terms of planc's output have their own text.
-"""
+"""Text of `planc explain` for a word, a page or a question, taken from the manual."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
-from importlib import resources
+from collections.abc import Iterable, Iterator, Sequence
 
-from planc.tools.keyword_docs import (
-    describe_fault,
-    describe_function,
-    describe_measure,
-    describe_property,
-    fenced,
-)
+from planc.manual.definitions import sections_named, sections_with_row
+from planc.manual.pages import Section, all_pages, section_at, with_subsections
+from planc.manual.plain_text import render, sections_linked_in, without_markup
+from planc.tools.keyword_docs import entries_of
 from planc.tools.show.checklist_terms import explain_term, name_in
-from planc.vocabulary import FAULTS, FUNCTIONS, HISTORY_PROPERTIES, MEASURES
-from planc_grammar.core import extension_of
+from planc.vocabulary import FUNCTIONS, HISTORY_PROPERTIES, MEASURES
 from planc_grammar.keywords import load_keywords
-from planc_grammar.reference import DETAIL, Entry, read_pages
-from planc_vocabulary.verdict_tags import VERDICT_TAGS, verdict_tags_among
+from planc_grammar.reference import MARK, read_pages
+from planc_grammar.reference import render as render_entry
 
-PAGE = "language"
-_MAX_ENTRIES = 3
-_MAX_LINES = 4
-_LINK = re.compile(r"\[([^\]]+)\]\([^)]*\)")
-_PERCENTILE = re.compile(r"p\d+(?:\.\d+)?")
+TOPICS = """\
+planc explain WORD prints the part of the manual that defines a word, such as `partition`.
+Any other text searches the manual, as in: planc explain send a login token
+
+  tutorial       from zero to a found bug
+  language       the language on one page
+  recipes        plans for failover, retries, rate limits and more
+  meaning        names, the order of lines, time and truth
+  passes         when a scenario passes, fails or is inconclusive
+  services       how to start a node
+  clusters       several nodes, dependencies and mocks
+  clients        requests and loads
+  faults         how to break nodes, links, disks and clocks
+  expectations   the forms of `expect`
+  functions      each function, with an example
+  libraries      ready-made servers, such as planc/postgres
+  backends       where nodes run
+  planc.yaml     settings, profiles and gates
+  coverage       which lines of your services ran
+  use-in-ci      CI and reviews
+  index          all pages
+  codes          all diagnostics and lint rules
+
+planc explain PLAN describes a plan in prose, and planc VERB --help lists the options of a verb.
+"""
+_MAX_PRINTED = 3
+"""A word such as `timeout` has many meanings. The further ones are only listed."""
+_MAX_HITS = 8
 _STRING = re.compile(r'"[^"{]*"')
-_TAGS = VERDICT_TAGS | verdict_tags_among(["failed-3-of-10"])
-"""The tags of failure rates have no fixed name, so one example represents them."""
-
-_REACH = """\
-The line `reached:` after a pass counts the conditions that the run produced, such as operations
-that overlapped on one key or were in flight at a fault. A zero means that the pass says nothing
-about bugs that need that condition. See docs/reference/passes.md#reach.
-
-For the statement `expect reached`, run `planc explain reached`.
-"""
-_STRESS_RUN = """\
-The stress run changes the timing, the order and the keys of a workload to provoke races. It sends
-some requests together, as a clump or burst, and times others so that a fault interrupts them.
-The declared run sends the load as written, and provides the measures. With `stress off`, a scenario
-gets only the declared run. See docs/reference/clients.md#workload.
-"""
-_TOPICS = {
-    "reach": _REACH,
-    **dict.fromkeys(("burst", "clump", "stress run", "declared run"), _STRESS_RUN),
-}
+_PERCENTILE = re.compile(r"p\d+(?:\.\d+)?")
 
 
 def known_words() -> list[str]:
     keywords = (word for role in load_keywords().values() for word in role)
-    return [PAGE, *keywords, *FUNCTIONS, *MEASURES, *HISTORY_PROPERTIES]
+    return [*keywords, *FUNCTIONS, *MEASURES, *HISTORY_PROPERTIES]
 
 
 def explain_word(query: str) -> str:
-    """Return Markdown for a word or a line of `planc show`, or "" if it is unknown."""
+    """Return Markdown for a word, a page or a line of `planc show`, or "" if it is unknown."""
     name = name_in(query)
-    keyword, term = _explain_keyword(name), explain_term(name)
-    heading = keyword or f"# {name}\n"
-    return f"{heading}\n{term}" if term else keyword
+    term = explain_term(name)
+    sections, further = _defining(name if term else query)
+    parts = [f"# {name}\n\n{term}"] if term else []
+    if sections:
+        parts.append(_text_of(sections, further))
+    return "\n".join(parts)
 
 
-def _explain_keyword(word: str) -> str:
-    """Return Markdown for a keyword or a phrase such as `wait until`, or "" if it is unknown."""
-    if word == PAGE:
-        return resources.files("planc_grammar").joinpath("language.md").read_text("utf-8")
-    if word in _TOPICS:
-        return f"# {word}\n\n{_TOPICS[word]}"
-    if _PERCENTILE.fullmatch(word):
-        word = "latency"
-    if not set(word.split()) <= set(known_words()):
+def search_manual(query: str) -> str:
+    """Return the section that matches a text best and a list of the next, or "" for no match."""
+    from planc.manual.search import search
+
+    hits = search(query, _MAX_HITS)
+    if not hits:
         return ""
-    uses = re.compile(rf"(?<![\w.-]){re.escape(word)}(?![\w-])")
-    entries = [entry for page in read_pages() for entry in page.entries]
-    scores = {index: _relevance(entry, word, uses) for index, entry in enumerate(entries)}
-    best = sorted((index for index in scores if scores[index]), key=lambda index: -scores[index])
-    # A word that a section is about needs none of the sections that only use it.
-    close = [index for index in best[:_MAX_ENTRIES] if 2 * scores[index] > scores[best[0]]]
-    parts = [*_definitions(word), *(_section(entries[index], word, uses) for index in close)]
-    text = "\n\n".join([f"# {word}", *_extension_note(word), *parts])
-    return _LINK.sub(r"\1", text) + "\n" if parts else ""
+    best, *others = hits
+    lines = [f"- `planc explain {each.section.address}`: {each.excerpt}" for each in others]
+    further = "\n".join(["", "Further matches:", "", *lines, ""]) if lines else ""
+    return (
+        f"Best match: `planc explain {best.section.address}`\n\n{render(best.section)}\n{further}"
+    )
 
 
 def foreign_meanings(word: str) -> list[str]:
     """Return the words of the language for which another tool uses this one."""
     from planc.advice.forms import thesaurus
 
-    found = (thesaurus(checks=each).longest(word.split())[1] for each in (False, True))
-    return sorted({each for meanings in found for each in meanings} & set(known_words()))
+    words = word.split()
+    found = (thesaurus(checks=each).longest(words) for each in (False, True))
+    of_whole = (meanings for indexes, meanings in found if indexes[-1] == len(words) - 1)
+    return sorted({each for meanings in of_whole for each in meanings} & set(known_words()))
 
 
-def _extension_note(phrase: str) -> Iterator[str]:
-    """Yield the topic of the first keyword that is outside the core, if there is one."""
-    for word in phrase.split():
-        if found := extension_of(word):
-            yield f"`{word}` belongs to the extension for {found.topic}. See docs/{found.page}."
-            return
+def _defining(name: str) -> tuple[list[Section], list[Section]]:
+    """Return the sections to print for a word, and the further ones that also define it."""
+    word = "latency" if _PERCENTILE.fullmatch(name) else name.lower()
+    named, with_row = sections_named(word), list(sections_with_row(word))
+    page = section_at(name)
+    own = [page] if page else named[:_MAX_PRINTED]
+    printed = [part for each in own for part in with_subsections(each)]
+    if not page:
+        # A setting or a fault is a row in the section of a rule. Other rows may be mere mentions.
+        of_rules = list(filter(_is_from_grammar, with_row))
+        printed += (of_rules if printed else of_rules or with_row)[: _MAX_PRINTED - len(own)]
+    return list(dict.fromkeys([*printed, *_section_of_rule(word)])), [*named, *with_row]
 
 
-def _definitions(word: str) -> Iterator[str]:
-    if word == "tags":
-        rows = (f"- `{name}`: {tag.effect}." for name, tag in _TAGS.items())
-        yield "\n".join(["These tags change a verdict:", "", *rows])
-    if word in HISTORY_PROPERTIES:
-        yield f"{describe_property(word)}\n\n{fenced(f'expect history is {word}')}"
-    if word in FUNCTIONS:
-        yield f"A function:\n\n{describe_function(word)}"
-    yield from (describe_measure(name) for name in MEASURES if f" {word} " in f" {name} ")
-    for kind, fault in FAULTS.items():
-        if f"{fault.form} ".replace("LINKS", "links").startswith(f"{word} "):
-            yield describe_fault(kind)
+def _section_of_rule(word: str) -> list[Section]:
+    """Return the section of the grammar's rule whose example has a keyword, such as `within`."""
+    if not entries_of(word):
+        return []
+    is_used = re.compile(rf"(?<![\w.-]){re.escape(word)}(?![\w-])").search
+    others = (entry for page in read_pages() for entry in page.entries)
+    for entry in (*entries_of(word), *others):
+        if any(is_used(_STRING.sub("", line)) for line in entry.example):
+            in_manual = (each for each in sections_named(entry.title) if _is_from_grammar(each))
+            return [next(in_manual, Section("reference/", 2, entry.title, render_entry(entry)))]
+    return []
 
 
-def _examples(entry: Entry, uses: re.Pattern[str]) -> list[str]:
-    return [line for line in entry.example if uses.search(_STRING.sub("", line))]
+def _is_from_grammar(section: Section) -> bool:
+    introduction = all_pages()[section.page][0]
+    return section is not introduction and MARK in introduction.body
 
 
-def _relevance(entry: Entry, word: str, uses: re.Pattern[str]) -> int:
-    examples = _examples(entry, uses)
-    in_title = word in entry.title.split(", ")
-    starts_line = any(line.strip().startswith(word) for line in examples)
-    in_rule = any(f'"{word.split()[0]}"' in rule for rule in entry.rules)
-    is_defined = any(uses.search(row.split(" | ")[0]) for row in entry.settings[2:])
-    is_described = _mentions(" ".join(entry.prose), uses)
-    score = 1 + 2 * in_rule + starts_line + 2 * is_defined + 2 * is_described + 8 * in_title
-    return bool(examples) * (score + (entry.place == "statement"))
+def _text_of(sections: Sequence[Section], also: Sequence[Section]) -> str:
+    details = {entry.title: entry.details for page in read_pages() for entry in page.entries}
+    parts, further = [], list(also)
+    for section in sections:
+        parts.append(render(section))
+        parts += map(without_markup, details.get(section.heading.lower(), ()))
+        further += sections_linked_in(section.body, section.page)
+    parts += _pointers(each for each in further if each not in sections)
+    return "\n\n".join(parts) + "\n"
 
 
-def _section(entry: Entry, word: str, uses: re.Pattern[str]) -> str:
-    paragraphs = [" ".join(each.split()) for each in "\n".join(entry.prose).strip().split("\n\n")]
-    if word == entry.title:
-        table = "\n".join(entry.settings)
-        parts = [*paragraphs, table, fenced("\n".join(entry.example))]
-    else:
-        rows = [row for row in entry.settings[2:] if _mentions(row.split(" | ")[0], uses)]
-        rows = rows or [row for row in entry.settings[2:] if _mentions(row, uses)]
-        prose = [each for each in paragraphs if _mentions(each, uses)]
-        prose[2:] = [each for each in prose[2:] if each.startswith(DETAIL)]
-        table = "\n".join([*entry.settings[:2], *rows]) if rows else ""
-        lines = [_balanced(line.strip()) for line in _examples(entry, uses)[:_MAX_LINES]]
-        parts = [*(prose or ([] if rows else paragraphs[:1])), table, fenced("\n".join(lines))]
-    return "\n\n".join([f"## {entry.title}", *filter(None, parts)])
-
-
-def _mentions(text: str, uses: re.Pattern[str]) -> bool:
-    return any(uses.search(code) for code in re.findall(r"`([^`]+)`", text))
-
-
-def _balanced(line: str) -> str:
-    """Show the first line of a block as a whole statement."""
-    return f"{'{ ... ' * line.startswith('}')}{line}{' ... }' * line.endswith('{')}"
+def _pointers(sections: Iterable[Section]) -> Iterator[str]:
+    if addresses := dict.fromkeys(f"`{each.address}`" for each in sections):
+        yield f"See also `planc explain` with {', '.join(addresses)}."

@@ -1,4 +1,4 @@
-"""The command `planc explain`: explains the language, a plan, a diagnostic or a lint rule."""
+"""The command `planc explain`: prints the manual, and explains a plan or a diagnostic."""
 
 from __future__ import annotations
 
@@ -23,14 +23,15 @@ if TYPE_CHECKING:
 def main(arguments: Sequence[str]) -> int:
     parser = Parser(
         "explain",
-        "Explain the language, one of its words, a plan, a diagnostic or a lint rule.",
+        "Print or search the manual, or explain a plan, a diagnostic or a lint rule.",
         examples=[
+            "planc explain",
             "planc explain language",
             "planc explain partition",
+            "planc explain send a login token",
             "planc explain plans/store.plan",
             "planc explain plans/store.plan::test_a_crash_loses_nothing",
             "planc explain PLC0101",
-            "planc explain fault-after-load",
         ],
         statuses={FINDINGS: "the plan has errors"},
     )
@@ -38,39 +39,48 @@ def main(arguments: Sequence[str]) -> int:
         "code",
         nargs="*",
         metavar="WORD|PLAN|CODE",
-        help="`language`, a keyword, a plan, a diagnostic or a lint rule (default: list all codes)",
+        help="a word or a page of the manual, text to search for, a plan, a diagnostic or a lint "
+        "rule (default: list the topics)",
     )
-    query = " ".join(parser.read(arguments).code)
-    if not query.strip():
-        _table()
-        return CLEAN
-    from planc.cli.output.word_help import explain_word, foreign_meanings, known_words
-    from planc.tools.show.checklist_terms import all_terms
+    # An option of another command, such as `--seed`, is a word to explain.
+    wants_help = not {"-h", "--help"}.isdisjoint(arguments)
+    words = parser.read(arguments if wants_help else ["--", *arguments]).code
+    query = " ".join(word for word in words if word != "--").strip()
+    from planc.cli.output.word_help import TOPICS, explain_word
 
-    # A folder such as `build` or `client` hides the keyword only if it has plans.
-    has_plans = os.path.isdir(query) and any(Path(query).rglob(f"*{SUFFIX}"))
-    if not has_plans and (text := explain_word(query)):
-        _print(text)
-        return CLEAN
     path, mark, scenario = query.partition(f"{SUFFIX}::")
     if mark:
         return _plan(path + SUFFIX, scenario)
-    if query.endswith(SUFFIX) or os.path.exists(query):
+    # A folder such as `build` or `client` hides the keyword only if it has plans.
+    if query.endswith(SUFFIX) or (os.path.isdir(query) and any(Path(query).rglob(f"*{SUFFIX}"))):
         return _plan(query)
-    rules = _rules()
-    code = find_code(query) or rules.get(query.lower())
-    if code is None:
-        known = [name for each in all_codes().values() for name in (each.code, each.name)]
-        known += [*rules, *known_words(), *(each.name for each in all_terms())]
-        meanings = " or ".join(f"`{each}`" for each in foreign_meanings(query))
-        raise UsageError(
-            f"there is no diagnostic or keyword `{query}`",
-            (meanings and f"did you mean {meanings}?")
-            or suggestion(query.upper(), known)
-            or suggestion(query, known, "`planc explain` lists all"),
-        )
-    _show(code)
+    if not query:
+        print(TOPICS, end="")
+    elif query == "codes":
+        _table()
+    elif code := find_code(query) or _rules().get(query.lower()):
+        _show(code)
+    else:
+        _print(explain_word(query) or _search(query))
     return CLEAN
+
+
+def _search(query: str) -> str:
+    """Raises UsageError, with the nearest known word, if the manual has no match."""
+    from planc.cli.output.word_help import foreign_meanings, known_words, search_manual
+    from planc.tools.show.checklist_terms import all_terms
+
+    meanings = " or ".join(f"`{each}`" for each in foreign_meanings(query))
+    if found := search_manual(query):
+        return f"In a plan, that is {meanings}.\n\n{found}" if meanings else found
+    known = [name for each in all_codes().values() for name in (each.code, each.name)]
+    known += [*_rules(), *known_words(), *(each.name for each in all_terms())]
+    raise UsageError(
+        f"the manual has nothing about `{query}`",
+        (meanings and f"did you mean {meanings}?")
+        or suggestion(query.upper(), known)
+        or suggestion(query, known, "`planc explain` lists the topics"),
+    )
 
 
 def _plan(path: str, scenario: str = "") -> int:

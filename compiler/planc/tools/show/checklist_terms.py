@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from enum import StrEnum
 from typing import NamedTuple
 
+from planc.manual.pages import section_at
 from planc_vocabulary import excuses
 from planc_vocabulary.additions import ADDITIONS
 from planc_vocabulary.implied_checks import IMPLIED_CHECKS
@@ -117,4 +118,7 @@ def explain_term(name: str) -> str:
     """Return a paragraph of Markdown, or "" for an unknown name."""
     terms = (*all_terms(), *_terms_of_tags(verdict_tags_among([name])))
     found = next((each for each in terms if each.name in (name, f"{name}s")), None)
-    return f"{found.text} See docs/reference/{found.page}.\n" if found else ""
+    if found is None:
+        return ""
+    section = section_at(f"reference/{found.page}")
+    return f"{found.text} See `planc explain {section.address}`.\n" if section else found.text
