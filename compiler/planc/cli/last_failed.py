@@ -6,14 +6,16 @@ import argparse
 import shlex
 from collections import defaultdict
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from planc.cli.run_options import run_parser
 from planc.errors import UsageError, flag_of
 from planc.execution.gates.evaluation import has_measurements
 from planc.execution.runner.selection import Selection
 from planc_runtime.report import Rerun, is_stale
+from planc_runtime.results.manifest import Job
 from planc_runtime.results.progress_messages import OK_VERDICTS, ScenarioResult
+from planc_runtime.results.quality_gate_results import GateResults, GateVerdict, read_gates
 from planc_runtime.results.summary import ScenarioSummary
 
 if TYPE_CHECKING:
@@ -21,8 +23,8 @@ if TYPE_CHECKING:
 
 _CONDITIONS = ("on", "seed", "plant", "control", "stretch")
 """The options without which a failure may not recur. Hosts are never allowed implicitly."""
-_OF_GATES = ("profile", "fail_on_unavailable", "coverage")
-"""The options without which a gate would not be evaluated again."""
+_DEFAULTS = {"repeat": 1, "stretch": 1.0}
+"""The values that a job records for options that were not given."""
 _Function = tuple[str, str]
 """The key of a plan, and the name of a scenario's test without its case."""
 
@@ -32,34 +34,39 @@ class LastFailed:
     rerun: Rerun
 
     def restore_conditions(self, options: argparse.Namespace) -> None:
-        """Set the options that are not given to the values that all failures had."""
+        """Set the options that are not given to those of the run that did not succeed."""
+        last_run = self.rerun.last_run
+        job = last_run.job or last_run.unfinished_job
+        plans = {runs[0].plan for runs in self._failures()}
+        gates = read_gates(self.rerun.reports) or GateResults()
+        has_open_gate = any(each.verdict is not GateVerdict.PASSED for each in gates.gates)
+        is_open = has_open_gate or last_run.not_reached() or not plans.isdisjoint(last_run.plans)
+        conditions = _conditions_of(job) if job and is_open else self._shared_conditions(options)
+        restored = []
+        for name, value in conditions.items():
+            if getattr(options, name) is None or getattr(options, name) is False:
+                setattr(options, name, value)
+                restored.append(flag_of(name) if value is True else f"{flag_of(name)} {value}")
+        if restored:
+            print(f"as in the failed run: {' '.join(restored)}")
+
+    def _shared_conditions(self, options: argparse.Namespace) -> dict[str, Any]:
+        """Return the options that all failures had, for runs that did not record their own."""
         parser, failures = run_parser(), self._failures()
         firsts = [min(runs, key=lambda run: run.seed) for runs in failures]
         try:
             replays = [parser.read(shlex.split(e.replay)[2:]) for e in firsts if e.replay]
         except UsageError:
-            replays = []  # The backend or the control of that run is no longer installed.
-        restored = []
+            return {}  # The backend or the control of that run is no longer installed.
+        shared = {}
         for name in _CONDITIONS:
             values = {getattr(each, name) for each in replays}
             if len(values) > 1 and name != "seed" and getattr(options, name) is None:
                 print(f"the failures differ in `--{name}`, so they are rerun without it")
-            elif len(values) == 1 and None not in values and getattr(options, name) is None:
-                setattr(options, name, values.pop())
-                restored.append(f"--{name} {getattr(options, name)}")
+            elif len(values) == 1 and None not in values:
+                shared[name] = values.pop()
         repeat = max(map(len, failures), default=1)
-        # After `-x`, the repetitions that did not begin are known only by their folders.
-        repeat = max([repeat, *(len(row.folders) for row in self.rerun.last_run.not_reached())])
-        if repeat > 1 and options.repeat is None:
-            options.repeat = repeat
-            restored.append(f"--repeat {repeat}")
-        if (job := self.rerun.last_run.job) is not None and failures:
-            for name in _OF_GATES:
-                if (value := job.conditions.get(name)) and not getattr(options, name):
-                    setattr(options, name, value)
-                    restored.append(flag_of(name) if value is True else f"{flag_of(name)} {value}")
-        if restored:
-            print(f"as in the failed run: {' '.join(restored)}")
+        return shared | ({"repeat": repeat} if repeat > 1 else {})
 
     def narrow(self, selection: Selection, gates: Gates) -> Selection:
         """Keep the scenarios that failed or have no result that counts.
@@ -102,6 +109,19 @@ class LastFailed:
             if result.summary.skip == "unavailable" or (is_stale(result) and is_needed):
                 again.add(function)
         return settled - again
+
+
+def _conditions_of(job: Job) -> dict[str, Any]:
+    """Return the options of a job that decide its results and its gates."""
+    given = {
+        name: value
+        for name, value in job.conditions.items()
+        if value is not None and value is not False and value != _DEFAULTS.get(name)
+    }
+    if not job.backend_chosen:
+        # With `--on`, the scenarios of a Compose stack would be skipped.
+        given.pop("on", None)
+    return given
 
 
 def _function(plan: str, test: str) -> _Function:

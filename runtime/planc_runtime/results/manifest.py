@@ -104,7 +104,7 @@ class PhaseSummary(Record):
 
 
 class Job(Record):
-    """What `planc run --merge` must know about a run. Only a run that finished has it."""
+    """What `planc run --merge` must know about a run. A run that was killed has none."""
 
     shard: tuple[int, int] | None = None
     conditions: dict[str, Any]
@@ -143,6 +143,8 @@ class RunManifest(Record):
     new_baseline: bool = Field(default=False, validation_alias="anew", serialization_alias="anew")
     """True if later runs are compared with this run and no longer with earlier ones."""
     job: Job | None = None
+    unfinished_job: Job | None = None
+    """The same record of a run that was interrupted, which only `--lf` can continue."""
 
     def keep_omitted(self, rows: Iterable[OmittedScenario], reports: Path) -> None:
         """List those of these scenarios that have no result. Other plans have only old results."""
@@ -253,11 +255,12 @@ def record_sources(reports: Path, sources: str) -> None:
         write_whole(reports / SOURCES, sources)
 
 
-def record_job(reports: Path, job: Job, sources: str) -> None:
-    """Mark the last run as finished, and so as fit for a merge."""
+def record_job(reports: Path, job: Job, sources: str, *, is_finished: bool = True) -> None:
+    """Record how the last run was made. One that has finished is then fit for a merge."""
     if (manifest := read_manifest(reports)) is not None:
         record_sources(reports, sources)
-        manifest.job = job.model_copy(update={"sources": _digest(sources)})
+        job = job.model_copy(update={"sources": _digest(sources)})
+        manifest.job, manifest.unfinished_job = (job, None) if is_finished else (None, job)
         write_manifest(reports, manifest)
 
 

@@ -119,3 +119,17 @@ def test_the_gates_of_the_first_run_see_all_results(project, planc, monkeypatch,
     again = planc("run", "--lf")
     assert (again.status, "3 of 3 rows" in again.out) == (0, True)
     assert ("`--lf` keeps 3 results" in again.out) != is_edited
+
+
+def test_a_gate_of_a_profile_that_failed_alone_is_evaluated_again(project, planc):
+    with open("planc.yaml", "a") as config:
+        config.write("profiles:\n  ci:\n    gates:\n      power: 50%\n")
+    assert planc("run", "--profile", "ci").status == 3
+    assert planc("run", "--lf").status == 3
+
+
+def test_the_seed_of_a_failure_does_not_replace_that_of_another_scenario(project, planc):
+    plan = PLAN.replace('"wrong" {', '"wrong" {\n  seed 42\n  simulator 11')
+    Path("plans/weather.plan").write_text(plan.replace("env.MOOD ==", 'lower("a") =='))
+    planc("run", "-x", "-n", "1")
+    assert "--seed 42" in planc("run", "--lf").out

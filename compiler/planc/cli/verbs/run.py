@@ -307,7 +307,7 @@ class _Run:
         if result.started and not result.completed:
             # `--lf` can then keep the results that there are.
             with record_errors(result):
-                self.reports.record_sources(self._tested_sources())
+                self._record_job(result, is_finished=False)
         status = self.show(result)
         self._record_job(result)
         cores = os.cpu_count() or 1
@@ -334,7 +334,7 @@ class _Run:
             further.append("`--lf` did not select all that the earlier run had not reached")
         return show_exit_reason(final, self.reports.folder, gates, result, further)
 
-    def _record_job(self, result: RunResult | None) -> None:
+    def _record_job(self, result: RunResult | None, *, is_finished: bool = True) -> None:
         job = describe_job(
             self.options,
             self.project.root,
@@ -343,15 +343,12 @@ class _Run:
             self.selection,
             result,
         )
-        self.reports.record_job(job, self._tested_sources())
-        if job.shard:
+        self.sources.note_writes(_sources(self.project))
+        self.reports.record_job(job, self.sources.encode(), is_finished=is_finished)
+        if job.shard and is_finished:
             number, count = job.shard
             state = "is a part of the run" if job.scenarios else "has no scenario"
             print(f"shard {number}/{count} {state}; `planc run --merge` evaluates the gates")
-
-    def _tested_sources(self) -> str:
-        self.sources.note_writes(_sources(self.project))
-        return self.sources.encode()
 
     def _status_with_stacks(self, result: RunResult, config: Gates, status: int) -> int:
         """Return the exit status of a run in which a Compose stack may not have been tested."""

@@ -124,15 +124,10 @@ class RunReports:
             self._analysis = _analyze(self.folder)
         self.render()
 
-    def record_sources(self, sources: str) -> None:
+    def record_job(self, job: manifest.Job, sources: str, *, is_finished: bool) -> None:
         """Raises UsageError."""
         with self._in_project():
-            manifest.record_sources(self.folder, sources)
-
-    def record_job(self, job: manifest.Job, sources: str) -> None:
-        """Raises UsageError."""
-        with self._in_project():
-            manifest.record_job(self.folder, job, sources)
+            manifest.record_job(self.folder, job, sources, is_finished=is_finished)
 
     def render(self, gates: GateResults | None = None) -> None:
         """Store the gates, if there are any, and write the reports. Raises UsageError."""
