@@ -141,3 +141,13 @@ def test_an_unknown_address_waits_until_it_is_identified_or_recorded() -> None:
 
     assert b.passed == [from_stranger]
     assert b.filter.passed == {(False, socket.inet_aton(STRANGER))}
+
+
+@pytest.mark.parametrize(("lets_connect", "delay"), [(True, 0.0), (False, float("inf"))])
+def test_a_cut_that_lets_clients_connect_spares_only_the_syn_ack(
+    lets_connect: bool, delay: float
+) -> None:
+    pod = Pod("a", fault({("a", "client")}, LinkRule(cut=True, lets_connect=lets_connect)))
+
+    assert pod.delay_of(segment(True, (A, 2379), (CLIENTS, 40000), SYN | ACK)) == delay
+    assert pod.delay_of(segment(True, (A, 2379), (CLIENTS, 40000))) == float("inf")
