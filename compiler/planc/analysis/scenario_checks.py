@@ -12,6 +12,7 @@ from planc.analysis.alias_resolver import check_moving_names
 from planc.analysis.changed_clusters import with_dependents
 from planc.analysis.cross_service_resolver import check_selections
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.idle_workers import report_idle_worker
 from planc.analysis.image_resolver import has_configured_image
 from planc.analysis.scenario_dependencies import dependencies_of
 from planc.analysis.scenario_workers import ScenarioWorkers
@@ -71,8 +72,7 @@ class _ScenarioChecker:
                 "empty-scenario", self.node.title.span, "the scenario has no steps"
             )
         clusters = self.with_stacks(self.clusters())
-        if any(isinstance(each, m.ExploreTogether) for each in self.items):
-            clusters = self.with_stacks(clusters + self.workers_of(clusters))
+        clusters = self.with_workers(clusters)
         if not self.has_syntax_errors:
             self.check_programs(clusters)
             self.check_bare_nodes()
@@ -179,18 +179,18 @@ class _ScenarioChecker:
         services = (self.resolver.names.model(member.service.key) for member in cluster.members)
         return any(isinstance(each, m.Service) and each.accepts_port(port) for each in services)
 
-    def workers_of(self, clusters: list[m.Cluster]) -> list[m.Cluster]:
+    def with_workers(self, clusters: list[m.Cluster]) -> list[m.Cluster]:
+        """Add the workers for an `explore together`, and report those that do not start."""
         registry = self.resolver.names.registry
         workers = ScenarioWorkers(clusters, self.file, registry, self.may_get_requests).choose()
+        if not any(isinstance(each, m.ExploreTogether) for each in self.items):
+            for worker in (*workers.certain, *workers.doubtful):
+                report_idle_worker(self.problems, self.scenario, worker)
+            return clusters
         for worker in workers.doubtful:
-            self.problems.report(
-                "worker-not-started",
-                self.node.title.span,
-                f"the scenario does not start `{worker.name}`, so none of its jobs is tested",
-                help="name it in an `expect ready(...)`, and give each call an `on`",
-                severity=Severity.WARNING,
-            )
-        return workers.started
+            help = "name it in an `expect ready(...)`, and give each call an `on`"
+            report_idle_worker(self.problems, self.scenario, worker, help)
+        return self.with_stacks(clusters + workers.started)
 
     def may_get_requests(self, cluster: m.Cluster) -> bool:
         keys = (call.client.key for call in self.calls() if call.on is None)

@@ -133,7 +133,7 @@ def test_every_operation_has_its_cluster(run: Run) -> None:
 
     history = History.read_jsonl(stored("history.jsonl"))
 
-    assert {(o.workload, o.f, o.display_node) for o in history} == {
+    assert {(o.workload, o.f, o.display_node) for o in history.without_probes()} == {
         ("buying", "read", "orders.n1"),
         ("buying", "write", "orders.n1"),
         ("visiting", "visit", "users.n1"),

@@ -1,0 +1,45 @@
+"""The warning for a declared worker that a scenario does not start."""
+
+import pytest
+
+PLAN = """plan "P"
+service queue {{
+  command "queue"
+  ports http 80
+}}
+service worker {{
+  command "worker"
+  {ports}
+}}
+cluster queues {{ nodes 1 of queue as queue }}
+cluster workers {{
+  nodes 1 of worker as worker
+  {depends}
+}}
+scenario "s" {{
+  {line}
+  expect ready(queues)
+}}
+{other}
+"""
+USUAL = {"ports": "", "depends": "depends on queues", "line": "", "other": ""}
+OTHER = 'scenario "t" { expect ready(workers) }'
+
+
+@pytest.mark.parametrize(
+    ("parts", "warns"),
+    [
+        ({}, True),
+        ({"other": OTHER}, True),
+        ({"ports": "ports metrics 90"}, True),
+        ({"depends": ""}, True),
+        ({"line": "expect ready(workers)"}, False),
+        ({"line": 'allow worker-not-started "the jobs must pile up"'}, False),
+        ({"ports": "ports http 80", "other": OTHER}, False),
+        ({"ports": "ports http 80", "depends": ""}, False),
+    ],
+)
+def test_the_warning(found, parts, warns):
+    messages = [each.message for each in found(PLAN.format(**USUAL | parts))]
+
+    assert ["does not start `workers`" in each for each in messages] == [True] * warns
