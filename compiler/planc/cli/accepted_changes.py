@@ -1,4 +1,4 @@
-"""`planc diff --accept`, which writes a line for each change that the gate stops."""
+"""`planc diff --accept`, which writes the lines that accept the changes that the gate stops."""
 
 from __future__ import annotations
 

@@ -50,7 +50,8 @@ IDLE_FAULTS = "idle-faults"
 """The name after `allow` that concerns the verdict, and is not a lint rule."""
 OF_SCENARIOS = (IDLE_FAULTS, WORKER_NOT_STARTED)
 """What an `allow` accepts only in a scenario, besides the lint rules."""
-ACCEPTED_CHANGE = re.compile(r"change-[0-9a-f]{10}")
+ACCEPTED_CHANGE = re.compile(r"change(?:-[0-9a-f]{10})+")
+"""The rule of an `allow` that accepts changes of `planc diff`, with one digest for each."""
 """The names after `allow` with which `planc diff` accepts one change."""
 
 

@@ -94,6 +94,30 @@ def test_harmless_edits_keep_an_acceptance(review):
     assert review.gate() == 0, review.output
 
 
+def test_one_reason_is_one_line_for_all_its_changes(review):
+    review.accept(LEVEL, in_plan(LOST, ""))
+    review.accept(edit("plans/rules.py", "3", "2"))
+
+    added = (review.new / "plans/shop.plan").read_text().partition("\nallow ")[2]
+    assert (added.count("\n"), review.output.count("allowed: ")) == (1, 3)
+
+
+def test_an_undone_change_leaves_the_others_of_its_line_accepted(review):
+    review.accept(LEVEL, in_plan(LOST, ""))
+    review.edit(in_plan('"debug"', '"info"'))
+
+    assert review.gate() == 0
+    assert review.output.count("accepts nothing") == 1
+
+
+def test_the_markdown_shows_the_statement_of_a_changed_value(review):
+    review.edit(in_plan("value.lost == 0", "value.lost <= 5"))
+
+    review.gate("--format", "markdown")
+
+    assert "`expect call api.stats() has value.lost <= 5`" in review.output
+
+
 def test_a_merged_acceptance_does_not_accept_the_same_edit_again(review):
     review.accept(LEVEL)
     merged = (review.new / "plans/shop.plan").read_text()
@@ -103,15 +127,13 @@ def test_a_merged_acceptance_does_not_accept_the_same_edit_again(review):
     review.accept()
 
 
-def test_the_line_is_readable_and_the_other_commands_leave_it_alone(review, monkeypatch, capsys):
+def test_the_other_commands_leave_the_line_alone(review, monkeypatch, capsys):
     monkeypatch.chdir(review.new)
-    review.edit(LEVEL)
+    review.edit(LEVEL, in_plan(LOST, ""))
     assert (main(["fmt"]), main(["compile"])) == (0, 0)
     review.accept()
 
-    comment, line = Path("plans/shop.plan").read_text().splitlines()[-2:]
-    assert comment == '# different: `env` of `shop` (LEVEL): "info" -> "debug"'
-    assert line.startswith("allow change-")
+    assert Path("plans/shop.plan").read_text().splitlines()[-1].startswith("allow change-")
     assert (main(["fmt", "--check"]), main(["compile", "--check"])) == (0, 0)
     main(["lint"])
     assert "change-" not in capsys.readouterr().out

@@ -3,19 +3,25 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Sequence
 
 import yaml
 
+from planc.model.plan import ACCEPTED_CHANGE
 from planc.syntax.printer import literal
+from planc.tools.diff.acceptances import joined_name
 from planc.tools.diff.change import Change
 from planc.tools.diff.render.markdown import plain
 
 
 def plan_with(text: str, changes: Sequence[Change], reason: str) -> str:
-    """Add the lines at the end, where they move no other line."""
-    entries = (f"\n{_comment(each)}\nallow {each.name} {literal(reason)}\n" for each in changes)
-    return text.rstrip("\n") + "\n" + "".join(entries)
+    """Add the changes to the line with this reason, or to a new line at the end of the plan."""
+    names, quoted = [each.name for each in changes], literal(reason)
+    line = re.search(rf"(?m)^allow +({ACCEPTED_CHANGE.pattern}) +{re.escape(quoted)}$", text)
+    if line is None:
+        return text.rstrip("\n") + f"\n\nallow {joined_name(names)} {quoted}\n"
+    return text[: line.start(1)] + joined_name([line[1], *names]) + text[line.end(1) :]
 
 
 def config_with(text: str, changes: Sequence[Change], reason: str) -> str | None:
@@ -28,7 +34,7 @@ def config_with(text: str, changes: Sequence[Change], reason: str) -> str | None
     indent = " " * (2 if section is None or is_inline else section[1].start_mark.column)
     value = json.dumps(reason, ensure_ascii=False) + ("," if is_inline else "")
     entries = "".join(
-        f"\n{indent}{_comment(each, each.plan)}\n{indent}{each.name}: {value}" for each in changes
+        f"\n{indent}{_comment(each)}\n{indent}{each.name}: {value}" for each in changes
     )
     if section is None:
         result = f"{text.rstrip()}\n\nweaker:{entries}\n".lstrip("\n")
@@ -45,6 +51,6 @@ def config_with(text: str, changes: Sequence[Change], reason: str) -> str | None
         return None
 
 
-def _comment(change: Change, file: str = "") -> str:
-    place = f'"{change.scenario}"' if change.scenario is not None else file
-    return plain(f"# {change.label}{place and ' in '}{place}: {change.text}")
+def _comment(change: Change) -> str:
+    place = f'"{change.scenario}"' if change.scenario is not None else change.plan
+    return plain(f"# {change.label} in {place}: {change.text}")

@@ -1,12 +1,13 @@
 """Acceptance of single changes by their names, as in `allow change-3fa9c2d1e0 "REASON"`.
 
 A name is a digest of the change, so it accepts no other one, wherever it is written. Like `allow
-weaker`, it counts only on the branch that adds it.
+weaker`, it counts only on the branch that adds it. One line can join the digests of several
+changes, as in `change-3fa9c2d1e0-77b01c5e92`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import count
 
 from planc import model as m
@@ -15,6 +16,7 @@ from planc.tools.diff.change import DIFFERENT, NEUTRAL, WEAKER, Change
 from planc.tools.diff.digests import digest
 from planc.tools.diff.revision_snapshot import Snapshot
 
+_PREFIX = "change"
 _DIGITS = 10
 
 
@@ -42,17 +44,26 @@ def with_acceptances(changes: Sequence[Change], old: Snapshot, new: Snapshot) ->
         )
 
 
+def joined_name(names: Iterable[str]) -> str:
+    """Return one name that accepts the changes of all the given names."""
+    return _PREFIX + "".join(name.removeprefix(_PREFIX) for name in names)
+
+
 def _names(change: Change) -> Iterator[str]:
     text = change.stable_text or change.text
     facts = (change.plan, change.scenario, change.kind, text, change.content)
-    return (f"change-{digest(facts, attempt)[:_DIGITS]}" for attempt in count())
+    return (f"{_PREFIX}-{digest(facts, attempt)[:_DIGITS]}" for attempt in count())
 
 
 def _acceptances(snapshot: Snapshot) -> Iterator[m.Suppression]:
+    """Yield one acceptance for each digest in the plans and in planc.yaml."""
     lines = [each for allows in snapshot.libraries.values() for each in allows]
     for plan in snapshot.plans.values():
         lines += [*plan.allows, *(e for scenario in plan.scenarios for e in scenario.allows)]
     settings = snapshot.settings
     for name, reason in settings.weaker.items():
         lines.append(m.Suppression(span=settings.span(f"weaker.{name}"), rule=name, reason=reason))
-    return (each for each in lines if ACCEPTED_CHANGE.fullmatch(each.rule))
+    for line in lines:
+        if ACCEPTED_CHANGE.fullmatch(line.rule):
+            for digits in line.rule.split("-")[1:]:
+                yield line.changed(rule=f"{_PREFIX}-{digits}")

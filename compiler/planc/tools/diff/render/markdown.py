@@ -24,6 +24,7 @@ from planc.tools.diff.render.shared_text import (
 )
 
 _MAX_LENGTH = 60_000
+_MAX_STATEMENT = 200
 _MAX_EXPANDED = 5
 """The maximum number of weakened plans for which the sections are expanded."""
 _SIGNS = {
@@ -60,7 +61,7 @@ def render(comparison: Comparison, context: RenderContext) -> str:
     ]
     for plan in dict.fromkeys([*weaker, *plans]):
         shown = plan in weaker and len(weaker) <= _MAX_EXPANDED
-        blocks.append(_plan(comparison, plan, plans[plan], shown))
+        blocks.append(_plan(comparison, context, plan, plans[plan], shown))
     legend = _LEGEND.format(command=html(accepting_command(context)))
     return _join_within_limit(head, blocks) + (f"\n{legend}" if weaker else "")
 
@@ -74,17 +75,19 @@ def _join_within_limit(head: list[str], blocks: list[str]) -> str:
     return text
 
 
-def _plan(comparison: Comparison, plan: str, changes: list[Change], expanded: bool) -> str:
+def _plan(
+    comparison: Comparison, context: RenderContext, plan: str, changes: list[Change], expanded: bool
+) -> str:
     title = dict(comparison.titles).get(plan, "")
     counts = summary(Comparison(tuple(changes)))
     head = f"<code>{html(plan)}</code> {html(title)}: {counts}"
     lines = [f"<details{' open' if expanded else ''}><summary>{head}</summary>", ""]
     lines += ["| | lines | change |", "| --- | --- | --- |"]
-    lines += [_row(each) for each in changes]
+    lines += [_row(each, context) for each in changes]
     return "\n".join([*lines, "", "</details>", ""])
 
 
-def _row(change: Change) -> str:
+def _row(change: Change, context: RenderContext) -> str:
     cell_lines = [escape_message(change.subject)]
     if change.old and change.old == change.new:
         cell_lines[0] += f": {code(change.new)}"
@@ -93,6 +96,8 @@ def _row(change: Change) -> str:
     elif change.old or change.new:
         action = "removed" if change.old else "added"
         cell_lines[0] += f": {action} {code(change.old or change.new)}"
+    if statement := _statement(change, context):
+        cell_lines.append(code(statement))
     if change.scenario is not None:
         cell_lines.insert(0, f"*{escape(change.scenario)}*")
     if reached := format_affected(change, all=True):
@@ -100,6 +105,18 @@ def _row(change: Change) -> str:
     if change.allowed is not None:
         cell_lines.append(f"allowed: “{escape(change.allowed.reason)}”")
     return f"| {_SIGNS[change.label]} | {_lines(change)} | {'<br>'.join(cell_lines)} |"
+
+
+def _statement(change: Change, context: RenderContext) -> str:
+    """Return the line of the plan that a change is a part of, unless the change shows all of it."""
+    sources = context.sources if change.new_span else context.former
+    span = change.span
+    if not span.path.endswith(".plan") or span.path not in sources:
+        return ""
+    line = plain(sources[span.path].line(span.line))
+    if line.removesuffix(" {") in plain(change.new or change.old):
+        return ""
+    return line if len(line) <= _MAX_STATEMENT else f"{line[:_MAX_STATEMENT]}..."
 
 
 def _lines(change: Change) -> str:
