@@ -35,6 +35,9 @@ LOSES_ANSWERS = 12
 """The first version in which a client can connect to a node whose answers a partition loses."""
 SCRAPES_AT_EDGES = 12
 """The first version that reads the metrics before each run, and before a fault ends a process."""
+TRANSPARENT_MOCKS = 12
+"""The first version whose mocks forward 1xx responses and a half-close, and in which a HEAD uses
+up no response of a GET route."""
 CURRENT = 12
 VERSIONS = range(FIRST, CURRENT + 1)
 SEED_ADVICE = f"write `simulator {CURRENT}` below it, or `simulator {FIRST}` to keep a saved run"

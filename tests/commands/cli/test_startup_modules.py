@@ -46,7 +46,17 @@ MOST_OWN_MODULES = {"before the session": 19, "command": 228, "session": 678}
 """Import a new feature where it is used, instead of raising these."""
 MOST_OWN_CALLS = {"command": 17_000, "session": 180_000}
 """The calls of planc's functions. tests/benchmarks/edit_loop.py measures the time."""
-UNUSED = {"aiohttp", "coverage", "docker", "httpx", "hypothesis", "lark", "numpy", "yaml"}
+UNUSED = {
+    "aiohttp",
+    "coverage",
+    "docker",
+    "httpx",
+    "hypothesis",
+    "lark",
+    "numpy",
+    "selectolax",
+    "yaml",
+}
 
 
 @pytest.mark.process

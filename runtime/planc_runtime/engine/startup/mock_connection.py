@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import re
 import string
 from collections import defaultdict
@@ -103,20 +102,31 @@ class MockConnection:
         await self._writer.drain()
         return http.our_state is h11.DONE
 
-    async def relay(self, event: h11.Response | h11.Data | h11.EndOfMessage) -> bool:
+    async def relay(self, event: h11.Event) -> bool:
         """Send a part of another server's response. Return whether the next request may follow."""
-        if isinstance(event, h11.EndOfMessage) and self._http.their_http_version == b"1.0":
-            event = h11.EndOfMessage()  # This version has no trailers.
+        # This version has neither informational responses nor trailers.
+        if self._http.their_http_version == b"1.0":
+            if isinstance(event, h11.InformationalResponse):
+                return False
+            if isinstance(event, h11.EndOfMessage):
+                event = h11.EndOfMessage()
         if data := self._http.send(event):
             self._writer.write(data)
             await self._writer.drain()
         return self._http.our_state is h11.DONE
 
-    async def wait_for_hang_up(self) -> None:
-        """Return when the client has left. Any further requests are kept for `read_request`."""
-        with contextlib.suppress(OSError, EOFError):
+    async def wait_for_end_of_input(self) -> bool:
+        """Wait until the client sends no more, and return whether it may still be listening.
+
+        Any further requests are kept for `read_request`.
+        """
+        try:
             while True:
                 self._http.receive_data(await self._receive())
+        except EOFError:
+            return True
+        except OSError:
+            return False
 
     async def _next_event(self) -> Any:
         while (event := self._http.next_event()) is h11.NEED_DATA:

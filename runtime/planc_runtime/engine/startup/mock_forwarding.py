@@ -6,8 +6,9 @@ Only the plan chooses the destination. Neither a request nor a redirect can name
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 import h11
 
@@ -22,6 +23,10 @@ _HOP_BY_HOP = frozenset({b"connection", b"keep-alive", b"proxy-connection", b"te
 """The headers that concern only one connection (RFC 9110, section 7.6.1)."""
 _ESSENTIAL = frozenset({b"host", b"content-length", b"transfer-encoding"})
 _BUFFER_BYTES = 64 * 1024
+_MAX_HALF_CLOSED = 100
+"""A client that has left looks like one that has only stopped sending, until it gets an answer.
+The limit keeps such connections from piling up while the cluster hangs."""
+_ResponseHead = h11.Response | h11.InformationalResponse
 
 
 class NotForwarded(Exception):
@@ -32,6 +37,10 @@ class NotForwarded(Exception):
 class Forwarder:
     topology: Topology
     certificates: Certificates
+    is_transparent: bool
+    """False for an earlier simulator, which drops 1xx responses and half-closed clients."""
+    _half_closed: list[asyncio.Event] = field(default_factory=list)
+    """The events that abandon their exchanges, the oldest first."""
 
     async def forward(
         self, client: MockConnection, to: Forwarding, on_status: Callable[[int], None]
@@ -41,8 +50,9 @@ class Forwarder:
         It has no timeout, so the client waits as long as it would for the cluster itself.
         Raises NotForwarded.
         """
-        exchange = asyncio.create_task(self._exchange(client, to, on_status))
-        tasks = exchange, asyncio.create_task(client.wait_for_hang_up())
+        input_ended: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        exchange = asyncio.create_task(self._exchange(client, to, on_status, input_ended))
+        tasks = exchange, asyncio.create_task(self._wait_until_abandoned(client, input_ended))
         try:
             await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
         finally:
@@ -52,26 +62,43 @@ class Forwarder:
         await asyncio.wait(tasks)
         return not exchange.cancelled() and exchange.result()
 
+    async def _wait_until_abandoned(
+        self, client: MockConnection, input_ended: asyncio.Future[None]
+    ) -> None:
+        if not (await client.wait_for_end_of_input() and self.is_transparent):
+            return
+        input_ended.set_result(None)
+        self._half_closed.append(abandoned := asyncio.Event())
+        for oldest in self._half_closed[:-_MAX_HALF_CLOSED]:
+            oldest.set()
+        try:
+            await abandoned.wait()
+        finally:
+            self._half_closed.remove(abandoned)
+
     async def _exchange(
-        self, client: MockConnection, to: Forwarding, on_status: Callable[[int], None]
+        self,
+        client: MockConnection,
+        to: Forwarding,
+        on_status: Callable[[int], None],
+        input_ended: asyncio.Future[None],
     ) -> bool:
         assert client.received is not None
         reader, writer = await self._connect(to)
         http = h11.Connection(h11.CLIENT, _BUFFER_BYTES)
         try:
             writer.write(_encoded(http, *client.received))
+            input_ended.add_done_callback(lambda _: _close_sending_side(writer))
             while True:
                 match event := http.next_event():
                     case h11.NEED_DATA:
                         http.receive_data(await reader.read(_BUFFER_BYTES))
                     case h11.InformationalResponse():
-                        pass
-                    case h11.Response(status_code=status, reason=reason):
-                        on_status(status)
-                        head = h11.Response(
-                            status_code=status, reason=reason, headers=_end_to_end(event)
-                        )
-                        await client.relay(head)
+                        if self.is_transparent:
+                            await client.relay(_for_client(event))
+                    case h11.Response():
+                        on_status(event.status_code)
+                        await client.relay(_for_client(event))
                     case h11.Data():
                         await client.relay(event)
                     case h11.EndOfMessage():
@@ -79,6 +106,8 @@ class Forwarder:
                     case _:
                         raise NotForwarded("the node has switched to another protocol")
         except (OSError, h11.ProtocolError) as error:
+            if input_ended.done():
+                return False  # The client has left, or the node has taken it for gone.
             raise NotForwarded(f"the response was incomplete or invalid ({error})") from None
         finally:
             writer.close()
@@ -96,6 +125,17 @@ class Forwarder:
         raise NotForwarded(problem)
 
 
+def _close_sending_side(writer: asyncio.StreamWriter) -> None:
+    """The node decides whether it still answers, as it would without the mock."""
+    if writer.can_write_eof() and not writer.is_closing():
+        with contextlib.suppress(OSError):
+            writer.write_eof()
+
+
+def _for_client(head: _ResponseHead) -> _ResponseHead:
+    return type(head)(status_code=head.status_code, reason=head.reason, headers=_end_to_end(head))
+
+
 def _encoded(http: h11.Connection, head: h11.Request, body: bytes) -> bytes:
     # The mock has already answered `Expect`. `Host` stays, so that links lead back to the mock.
     headers = [each for each in _end_to_end(head) if each[0].lower() != b"expect"]
@@ -107,7 +147,7 @@ def _encoded(http: h11.Connection, head: h11.Request, body: bytes) -> bytes:
     return data + http.send(h11.EndOfMessage())
 
 
-def _end_to_end(head: h11.Request | h11.Response) -> list[tuple[bytes, bytes]]:
+def _end_to_end(head: h11.Request | _ResponseHead) -> list[tuple[bytes, bytes]]:
     listed = b",".join(value for name, value in head.headers if name == b"connection")
     dropped = _HOP_BY_HOP | ({each.strip() for each in listed.lower().split(b",")} - _ESSENTIAL)
     return [each for each in head.headers.raw_items() if each[0].lower() not in dropped]

@@ -34,6 +34,7 @@ from planc_runtime.engine.startup.mock_forwarding import Forwarder, NotForwarded
 from planc_runtime.engine.startup.mock_listener import MockListener
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
@@ -43,6 +44,7 @@ from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.nodeset import Records
 from planc_runtime.plan.scope import Missing, Scope
 from planc_vocabulary.route_paths import parameters_in
+from planc_vocabulary.simulator_versions import TRANSPARENT_MOCKS
 
 PORT = 8080
 """The default port on a simulated host. Real backends choose a free port."""
@@ -241,7 +243,9 @@ class MockServer:
         if status >= 400:
             self._refused[id(request)] = request
 
-    async def _answer(self, request: Mapping[str, Any]) -> Response | Forwarding | None:
+    async def _answer(
+        self, request: Mapping[str, Any], *, advances: bool = True
+    ) -> Response | Forwarding | None:
         """Return the response, the cluster that gives it, or None to send none."""
         scope = self._context.scope()
         for route in self._mock.routes:
@@ -249,7 +253,7 @@ class MockServer:
             if names is not None:
                 self._matched.add(route)
                 inner = scope.with_names(**{**request, **names})
-                reply = self._choose(route.replies, inner)
+                reply = self._choose(route.replies, inner, advances=advances)
                 if (after := number(reply.after, inner)) > 0:
                     await asyncio.sleep(after)
                 if reply.status is None or isinstance(reply.status, Forwarding):
@@ -260,14 +264,16 @@ class MockServer:
                 end = None if reply.cut is None else min(int(len(body) * reply.cut), len(body) - 1)
                 return Response(status, headers, body, end)
         if request["method"] == "HEAD":
-            return await self._answer({**request, "method": "GET"})
+            # It shows what the next GET would get.
+            advances = not self._forwarder.is_transparent
+            return await self._answer({**request, "method": "GET"}, advances=advances)
         if self._mock.fallback is not None:
             self._has_fallen_back = True
             return self._mock.fallback
         message = f"the mock {self._mock.name} has no {request['method']} {request['path']}"
         return _error_response(404, message)
 
-    def _choose(self, replies: Sequence[MockReply], scope: Scope) -> MockReply:
+    def _choose(self, replies: Sequence[MockReply], scope: Scope, *, advances: bool) -> MockReply:
         """Choose a reply at random by probability, or else the next of the remaining replies."""
         drawn = self._rng.random()
         for reply in replies:
@@ -277,7 +283,7 @@ class MockServer:
                     return reply
         unweighted = [reply for reply in replies if reply.probability is None] or list(replies)
         turn = self._reply_counts.get(id(replies), 0)
-        self._reply_counts[id(replies)] = turn + 1
+        self._reply_counts[id(replies)] = turn + advances
         for reply in unweighted:
             turn -= reply.times
             if turn < 0:
@@ -327,7 +333,9 @@ class MockServers:
         self._servers: dict[str, MockServer] = {}
 
     async def open(self) -> None:
-        forwarder = Forwarder(self.topology, self.certificates)
+        forwarder = Forwarder(
+            self.topology, self.certificates, is_at_least(TRANSPARENT_MOCKS, self.config)
+        )
         for mock in self.config.declaration.mocks:
             server = MockServer(
                 mock, self.topology, self.context, self.recorder, self.faults, forwarder
