@@ -89,6 +89,7 @@ types-%: $(VENV)/.for-test
 
 lint: $(VENV)/.for-test
 	$(BIN)/ruff check .
+	$(BIN)/ruff check --ignore-noqa generated runtime/planc_libraries/generated
 	$(BIN)/ruff format --check .
 	$(BIN)/lint-imports --no-cache
 	$(BIN)/python tests/support/wording/check.py

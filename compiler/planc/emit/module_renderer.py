@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from planc import model as m
 from planc.emit.module_template_data import LibraryPathOf, ModuleView, view, view_library
 from planc.emit.syntax_allowlist import require_allowed
+from planc_vocabulary.module_header import TOOL_DIRECTIVES
 
 if TYPE_CHECKING:
     from jinja2 import Template
@@ -58,4 +59,4 @@ def _template() -> Template:
         undefined=StrictUndefined,
         autoescape=False,
     )
-    return environment.from_string(text)
+    return environment.from_string(text, {"tool_directives": TOOL_DIRECTIVES})

@@ -11,14 +11,16 @@ from importlib import resources
 from typing import TYPE_CHECKING
 
 from planc.pipeline.module_drift import Drift
-from planc_vocabulary.module_header import read_module, with_skip
+from planc_vocabulary.module_header import TOOL_DIRECTIVES, read_module, with_skip
 
 if TYPE_CHECKING:
     from planc.pipeline.result import Result
 
 
 def guard_text() -> str:
-    return resources.files("planc.emit").joinpath("templates/without_planc.py").read_text("utf-8")
+    text = resources.files("planc.emit").joinpath("templates/without_planc.py").read_text("utf-8")
+    header, quotes, rest = text.partition('"""')
+    return header + TOOL_DIRECTIVES + quotes + rest
 
 
 def is_guard(text: str) -> bool:

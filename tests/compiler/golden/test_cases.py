@@ -17,7 +17,9 @@ import pytest
 
 from planc.diagnostics.render import render
 from planc.pipeline import Result, compile
+from planc.pipeline.missing_planc_guard import guard_text
 from planc.source import load
+from planc_vocabulary.module_header import TOOL_DIRECTIVES
 
 CASES = Path(__file__).parent / "cases"
 UPDATE = bool(os.environ.get("PLANC_UPDATE_GOLDEN"))
@@ -63,24 +65,47 @@ def modules() -> list[Path]:
     return sorted(CASES.glob("*/generated/**/*.py"))
 
 
+@pytest.fixture
+def exposed(tmp_path: Path) -> Path:
+    """A folder with all modules under unique names, and without the lines that turn tools off."""
+    for number, module in enumerate(modules()):
+        text = module.read_text("utf-8").replace(TOOL_DIRECTIVES, "")
+        (tmp_path / f"module_{number}.py").write_text(text, "utf-8")
+    return tmp_path
+
+
+@pytest.mark.process
+def test_the_tools_of_a_project_leave_the_generated_files_alone(tmp_path: Path) -> None:
+    texts = [guard_text(), *(each.read_text("utf-8") for each in modules())]
+    files = [tmp_path / f"module_{number}.py" for number in range(len(texts))]
+    for file, text in zip(files, texts, strict=True):
+        file.write_text(text, "utf-8")
+    (tmp_path / "ruff.toml").write_text(
+        'line-length = 60\nformat.quote-style = "single"\nlint.select = ["COM", "D", "I", "Q"]\n'
+        'lint.isort.required-imports = ["from __future__ import annotations"]\n'
+    )
+
+    for arguments in (["check", "--fix"], ["format"]):
+        subprocess.run([sys.executable, "-m", "ruff", *arguments], cwd=tmp_path, check=True)
+
+    assert [file.read_text("utf-8") for file in files] == texts
+
+
 @pytest.mark.process
 @pytest.mark.parametrize("width", [88, 100])
-def test_the_formatter_would_change_nothing(width: int) -> None:
+def test_the_formatter_would_change_nothing(exposed: Path, width: int) -> None:
     command = [sys.executable, "-m", "ruff", "format", "--isolated", "--diff"]
     done = subprocess.run(
-        [*command, f"--line-length={width}", *map(str, modules())], capture_output=True, text=True
+        [*command, f"--line-length={width}", str(exposed)], capture_output=True, text=True
     )
 
     assert done.returncode == 0, done.stdout
 
 
 @pytest.mark.process
-def test_the_modules_are_typed(tmp_path: Path) -> None:
-    """Check all modules in one run of mypy, each under a unique name."""
-    for number, module in enumerate(modules()):
-        shutil.copy(module, tmp_path / f"module_{number}.py")
-    command = [sys.executable, "-m", "mypy", "--strict", "--cache-dir", str(tmp_path / "cache")]
-    done = subprocess.run([*command, "."], cwd=tmp_path, capture_output=True, text=True)
+def test_the_modules_are_typed(exposed: Path) -> None:
+    command = [sys.executable, "-m", "mypy", "--strict", "--cache-dir", str(exposed / "cache")]
+    done = subprocess.run([*command, "."], cwd=exposed, capture_output=True, text=True)
 
     assert done.returncode == 0, done.stdout + done.stderr
 

@@ -21,6 +21,7 @@ from tests.compiler.properties.hostile import (
 
 from planc.emit.syntax_allowlist import ForbiddenSyntax, require_allowed
 from planc.pipeline import Result, compile
+from planc_vocabulary.module_header import TOOL_DIRECTIVES
 
 NAMES = ["node_service", "store", "kv", "load", "chaos", "reply"]
 texts = st.lists(nasty_texts, min_size=10, max_size=10)
@@ -116,7 +117,7 @@ def test_the_formatter_leaves_modules_alone(
     assume(values[0].strip() and values[8].strip())
     result = compiled(plan_with(values, names))
     assume(not result.has_errors)
-    module = module_of(result)
+    module = module_of(result).replace(TOOL_DIRECTIVES, "", 1)
 
     command = ["ruff", "format", "--isolated", f"--line-length={width}", "-"]
     done = subprocess.run(
