@@ -27,7 +27,9 @@ from planc_runtime.plan.nodeset import NodeSet, TestedName, field_of
 from planc_runtime.plan.scope import Incomparable, Missing, NotObserved, Scope, response_name
 from planc_runtime.plan.sourcemap import assigned_name
 from planc_runtime.plan.value_formatting import show
+from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary.excuses import Excused
+from planc_vocabulary.limits import CONSTANT_SIZE, VALUE_SIZE
 from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
 
 
@@ -410,11 +412,20 @@ def _add(left: Any, right: Any) -> Any:
     return left + right
 
 
+def _multiply(left: Any, right: Any) -> Any:
+    # Repeating a text or a list could use up the memory before `set` can measure the result.
+    for repeated, count in ((left, right), (right, left)):
+        if isinstance(repeated, str | bytes | list | tuple) and isinstance(count, int):
+            limit = VALUE_SIZE if isinstance(repeated, str | bytes) else CONSTANT_SIZE
+            check_limit(limit, len(repeated) * max(count, 0))
+    return left * right
+
+
 BINARY: Mapping[str, Callable[[Any, Any], Any]] = {
     **LENIENT,
     "+": _add,
     "-": operator.sub,
-    "*": operator.mul,
+    "*": _multiply,
     "/": operator.truediv,
 }
 _STRICT_BINARY = {**BINARY, **STRICT}

@@ -45,6 +45,7 @@ GROWTH = {
     ("[1]", "s + s"): "size of the value",
     ("[]", "[s, s]"): "size of the value",
     ("{}", "{a: s, b: s}"): "size of the value",
+    ('"ab"', "s * 100_000"): "size of a value",
     ("[]", "[s]"): "depth of the value",
     ("3", "s * s"): "number of digits",
 }
