@@ -151,6 +151,22 @@ CATCH_UP = ExcuseRule(
     "round",
     "acknowledged data was missing from the final reads for {seconds:.1f} s ({count})",
 )
+AVOIDED_NODE = ExcuseRule(
+    "avoided node",
+    "A property leaves out the final reads at a node to which its loads would not have sent them, "
+    "as with `route leader`. A follower may be stale by design.",
+    "`expect history is replicas-equal`",
+    "final read",
+    "the check leaves out {count} at nodes that the client avoids",
+)
+PROBE_KEY_MISSED = ExcuseRule(
+    "probe key",
+    "A read of the key `planc-probe` may miss its write if the store never returns that key, "
+    "converts its value, or is shared with other runs. A store may be made only for its own data.",
+    "a `write` that stores any key and value",
+    "read",
+    "the check leaves out {count} of `planc-probe`, whose value the store did not keep",
+)
 UNSUPPORTED_KEY = ExcuseRule(
     "unsupported key",
     "Writes to the extra keys of planc's load are not checked if the store has never held such a "

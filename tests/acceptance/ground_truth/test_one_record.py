@@ -173,3 +173,37 @@ workload visitors on store {
     lines = ("run visitors for 1s", "run traffic for 1s", DURABLE)
 
     assert results(tmp_path, "healthy", *lines, declarations=visitors)[0] == "passed"
+
+
+def test_a_weaker_read_that_the_load_never_sends_may_be_stale(tmp_path):
+    client = f'{REGISTER} quorum(k) as read GET "/quorum/{{k}}" returns json.value'
+    parts = {"client": client, "load": f"{LOAD}\n mix quorum 50%, write 50%"}
+
+    found = in_both_orders(tmp_path, "stale_reads", QUIET_STALL, LINEARIZABLE, DURABLE, **parts)
+
+    assert found[0] == "passed"
+
+
+def test_adjacent_checks_share_the_time_to_catch_up(tmp_path):
+    again = "expect some acknowledged write is lost"
+
+    _, lines = in_both_orders(tmp_path, "long_lag", QUIET_STALL, DURABLE, again)
+
+    assert lines == {DURABLE: "failed", again: "passed"}
+
+
+@pytest.mark.parametrize(
+    ("behaviour", "load", "last", "excuse"),
+    [
+        ("numbers_only", LOAD, DURABLE, "probe key"),
+        ("healthy", f"{LOAD}\n nodes n1", "expect history is not replicas-equal", "avoided node"),
+    ],
+)
+def test_a_pass_names_the_reads_that_it_leaves_out(tmp_path, behaviour, load, last, excuse):
+    body = f"run traffic for 1s\n {LINEARIZABLE}\n {last}"
+    text = plan("waking", REGISTER, load, body, nodes=1 + (behaviour == "healthy"))
+    text = text.replace("$behaviour", behaviour).replace("$expectations", "")
+
+    first = run_plan(tmp_path, text).summary.expectations[0]
+
+    assert [each.name for each in first.excuses] == [excuse]

@@ -21,6 +21,8 @@ class Route:
     endpoints: Sequence[Endpoint]
     nodes: Collection[str] = ()
     """The nodes that the loads could choose from. Empty stands for all."""
+    is_unused: bool = False
+    """True if the loads read with another operation than planc does, which may promise less."""
 
     def avoids(self, node: str | None) -> bool:
         """Return whether the client would now pass over a node that planc has chosen for it."""
@@ -33,8 +35,8 @@ class Route:
         return is_replica or not may_choose_node(self.client)
 
     def omits(self, node: str | None) -> bool:
-        """Return whether the loads were limited to other nodes than the one that has answered."""
-        return bool(node and self.nodes) and node not in self.nodes
+        """Return whether no load could have sent such a request to the node that has answered."""
+        return self.is_unused or (bool(node and self.nodes) and node not in self.nodes)
 
 
 def nodes_of_loads(workload: Workload, phases: RunPhases) -> set[str]:

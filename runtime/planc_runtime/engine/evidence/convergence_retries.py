@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Hashable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from planc_runtime.checkers.canonical_values import canonical
@@ -20,7 +20,7 @@ from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.history.verdict import Result, Verdict
 from planc_vocabulary.excuses import CATCH_UP
 from planc_vocabulary.result_kinds import ResultKind
-from planc_vocabulary.simulator_versions import CONFIRMS
+from planc_vocabulary.simulator_versions import CONFIRMS, RECORDS_PROBES
 
 CONVERGENCE = 10.0
 """Seconds that replicas get to agree, and a queue to deliver."""
@@ -35,16 +35,12 @@ _GOOD_READS = 32
 _READ_GAP = 0.03
 
 
-async def retries(
-    topology: Topology, extender: WaitExtender, seconds: float | None = None
-) -> AsyncIterator[str]:
+async def retries(topology: Topology, extender: WaitExtender, seconds: float) -> AsyncIterator[str]:
     """Yield after growing pauses, until the time for convergence is over.
 
     A busy host extends that time by what it has taken away. In the extra time, which can confirm a
     failure but supports no pass, the value says how busy the host was. Before that it is empty.
     """
-    if seconds is None:
-        seconds = CONVERGENCE if len(topology.nodes()) > 1 else _SINGLE_NODE
     now, pause = topology.world.now, _FIRST_PAUSE
     since = now()
     deadline = since + seconds
@@ -100,6 +96,12 @@ class Convergence:
     oplog: OperationLog
     final_reads: FinalReads
     extender: WaitExtender
+    _waits: list[float] = field(default_factory=list)
+    """The seconds that adjacent checks have waited. They share one time, whatever their order."""
+
+    def begin_afresh(self) -> None:
+        """Give the next check the whole time, because the plan has changed the system."""
+        self._waits.clear()
 
     async def converged(self, check: Callable[[], Verdict]) -> Verdict:
         """Return the verdict of a check, and repeat the final reads for as long as they fail it."""
@@ -136,7 +138,9 @@ class Convergence:
         now, nodes = self.topology.world.now, len(self.topology.nodes())
         began, relapses, rounds = now(), 0, 0
         turns = max(_GOOD_READS, nodes) if is_at_least(CONFIRMS, self.final_reads.config) else 0
-        async for delay in retries(self.topology, self.extender):
+        waited = sum(self._waits) if is_at_least(RECORDS_PROBES, self.final_reads.config) else 0.0
+        seconds = max(0.0, (CONVERGENCE if nodes > 1 else _SINGLE_NODE) - waited)
+        async for delay in retries(self.topology, self.extender, seconds):
             rounds += 1
             if not await repeat():
                 continue
@@ -147,8 +151,10 @@ class Convergence:
                     relapses += 1
                     break
             else:
+                self._waits.append(good_after)
                 return CatchUp(good_after, relapses, nodes > 1, rounds, delay)
-        return CatchUp(now() - began, relapses, is_replicated=nodes > 1)
+        self._waits.append(now() - began)
+        return CatchUp(waited + now() - began, relapses, is_replicated=nodes > 1)
 
     def _suspect_keys(self, verdict: Verdict) -> set[Hashable]:
         """Return the keys of a failure that depends on final reads."""

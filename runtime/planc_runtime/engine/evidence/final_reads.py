@@ -202,8 +202,18 @@ class FinalReads:
             return None
         stream = ("final reads", workload.name)
         reader = self._reader_on(workload.on.name, client, self.oplog.history, stream)
-        route = replace(reader.route, nodes=nodes_of_loads(workload, self.phases))
+        nodes, is_unused = nodes_of_loads(workload, self.phases), self._reads_otherwise(reader)
+        route = replace(reader.route, nodes=nodes, is_unused=is_unused)
         return replace(reader, route=route, workload=workload.name)
+
+    def _reads_otherwise(self, reader: KeyReader) -> bool:
+        """Return whether the loads of a reader's client send reads, but never the reader's own."""
+        reads = {k for k, each in reader.client.operations.items() if each.meaning.verb == "read"}
+        if len(reads) < 2:
+            return False
+        loads = {each.name for each in self.phases.workloads if each.client is reader.client}
+        sent = reads & {o.f for o in self.oplog.history if o.workload in loads}
+        return bool(sent) and reader.read_operation.name not in sent
 
     def _reader_on(
         self, cluster: str, client: Client, history: History, stream: tuple[Any, ...]

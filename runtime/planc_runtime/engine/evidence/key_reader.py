@@ -150,7 +150,8 @@ class KeyReader:
         for o in own:
             is_answer = o.outcome is Outcome.OK or o.reply_class in KEY_MISSING
             is_new_read = o.index >= first and verb_of(o) == "read" and is_answer
-            if is_new_read and not (is_suitable and canonical(o.value) in written):
+            is_miss = is_new_read and not (probe.read_back and o is own[-1])
+            if is_miss and not (is_suitable and canonical(o.value) in written):
                 o.outcome, o.error_class = Outcome.FAIL, ReplyClass.VOID
                 o.error = "the store may not keep this key or this value"
 

@@ -21,6 +21,7 @@ from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.final_read_properties import OF_FINAL_STATE
+from planc_vocabulary.result_kinds import ResultKind
 
 Property = HistoryIs | AcknowledgedWrites
 
@@ -55,6 +56,7 @@ class OpenProperties:
     faults: ActiveFaults
     judge: Callable[[Property, Window | None, Result], Awaitable[Verdict]]
     """Judges a property on the requests that have been sent, given its earlier result."""
+    on_close: Callable[[], None]
     _open: list[_OpenProperty] = field(default_factory=list)
     _progress: tuple[int, ...] = ()
 
@@ -72,6 +74,7 @@ class OpenProperties:
     def close(self) -> None:
         """Make the results final, because the plan sends a request of its own."""
         self._open = []
+        self.on_close()
 
     def close_for(self, condition: object) -> None:
         """Make the results final if a line waits for a request of the plan."""
@@ -107,10 +110,13 @@ class OpenProperties:
             return
         verdict = await self.judge(each.wanted, each.window, each.result)
         each.judged = len(self.oplog.history)
-        counts = verdict.result is each.on_violation or not only_violations
-        if counts and verdict.result is not each.result:
+        is_bad = verdict.result is each.on_violation or verdict.kind is ResultKind.OVERLOAD
+        if verdict.result is not each.result and (is_bad or not only_violations):
             each.result = verdict.result
             each.recorded = self.recorder.revise(each.recorded, each.location, verdict)
+        elif each.recorded.result is Result.PASSED:
+            known = {excuse.name for excuse in each.recorded.excuses}
+            each.recorded.excuses += [e for e in verdict.excuses if e.name not in known]
 
     def _current_progress(self) -> tuple[int, ...]:
         faults, phases = self.faults.all, self.phases

@@ -23,6 +23,7 @@ from planc_runtime.engine.temporal_condition_evaluator import (
 )
 from planc_runtime.engine.verdicts.baseline_comparison import Baselines
 from planc_runtime.engine.verdicts.combinators import best, negated, worst
+from planc_runtime.engine.verdicts.durability_checks import DurabilityChecks
 from planc_runtime.engine.verdicts.history_checks import HistoryChecks
 from planc_runtime.engine.verdicts.log_checks import LogChecks
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
@@ -75,7 +76,9 @@ class ExpectationEvaluator:
                     return verdict
                 return self.overlap_check.exposed(verdict, expectation.workload)
             case AcknowledgedWrites():
-                verdict = await self.history_checks.acknowledged_writes(expectation)
+                verdict = await DurabilityChecks(self.history_checks).acknowledged_writes(
+                    expectation
+                )
                 return verdict if expectation.lost else self.overlap_check.exposed(verdict, None)
             case Appears() | Agrees():
                 return await self.cross_service_checks().check(expectation)

@@ -1,4 +1,4 @@
-"""Evaluation of consistency and durability expectations on the recorded operation history."""
+"""Evaluation of `history is PROPERTY` on the recorded operation history."""
 
 from __future__ import annotations
 
@@ -7,12 +7,11 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
-from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
-from planc_runtime.checkers.probe_evidence import on_route, probe_histories
+from planc_runtime.checkers.durability_coverage_check import Fault
+from planc_runtime.checkers.probe_evidence import on_route, probe_histories, voided_probes
 from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, in_sessions
 from planc_runtime.checkers.verdicts import vacuous
-from planc_runtime.engine.evidence.convergence_retries import CatchUp, Convergence
+from planc_runtime.engine.evidence.convergence_retries import Convergence
 from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.evidence.queue_drain import QueueDrain
 from planc_runtime.engine.nodes.cluster_links import lone_nodes
@@ -26,10 +25,9 @@ from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.state.version_switches import is_at_least, keeps_evidence
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.usercode.loader import load_reference
-from planc_runtime.engine.verdicts.combinators import OPPOSITE, worst
+from planc_runtime.engine.verdicts.combinators import OPPOSITE
 from planc_runtime.engine.verdicts.fault_evidence_checks import (
     OF_MESSAGES,
-    durable_across,
     faults_of,
     holds_across,
     lacks_sessions,
@@ -42,11 +40,12 @@ from planc_runtime.engine.verdicts.own_models import as_client_operations
 from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark, shared_history
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
-from planc_runtime.history.normalize import normalize_history, normalize_operation
+from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
-from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs
+from planc_runtime.plan.expectations import HistoryIs
+from planc_vocabulary.excuses import AVOIDED_NODE, PROBE_KEY_MISSED
 from planc_vocabulary.final_read_properties import NEED_DRAIN, OF_FINAL_STATE
 from planc_vocabulary.hunt_faults import EVERY_REPLICA
 from planc_vocabulary.implied_checks import OF_LOCKS
@@ -65,7 +64,7 @@ _SURVIVOR_TIMEOUT = 5.0
 
 @dataclass(frozen=True, slots=True)
 class HistoryChecks:
-    """Checker of history properties and of durability."""
+    """Checker of history properties. `DurabilityChecks` builds on it."""
 
     config: ScenarioConfig
     topology: Topology
@@ -86,67 +85,69 @@ class HistoryChecks:
     async def history_is(self, wanted: HistoryIs, window: Window | None) -> Verdict:
         """Evaluate `history is PROPERTY`, over the whole run or a window."""
         verdict = await self._check_property(wanted, window)
-        if verdict.result is Result.FAILED and self._has_reads_off_route(wanted):
+        if verdict.result is Result.FAILED and (left_out := self.reads_off_route(wanted)):
             checks = replace(self, gathers=False, keeps_to_route=True)
             verdict = await checks._check_property(wanted, window)
-        verdict = await self._unless_refuted_by_probes(wanted, window, verdict)
+            verdict = verdict.excused_by(AVOIDED_NODE.used(left_out))
+        verdict = await self.unless_refuted_by_probes(wanted, window, verdict)
         if _may_be_leased(wanted):
             verdict = await self._review_leases(wanted, verdict, window)
-        return verdict if wanted.holds else _inverted(verdict, f"not {wanted.prop}")
+        return verdict if wanted.holds else inverted(verdict, f"not {wanted.prop}")
 
-    def _has_reads_off_route(self, wanted: HistoryIs) -> bool:
-        """Such reads can show that data has survived, but a stale one violates nothing."""
-        if self._asks_each_node(wanted.prop):
-            return False
+    def reads_off_route(self, wanted: HistoryIs) -> int:
+        """Count the reads that can show that data has survived, but violate nothing if stale."""
+        if self.asks_each_node(wanted.prop):
+            return 0
         history = self._operations(wanted)
-        return len(on_route(wanted.prop, history)) < len(history)
+        return len(history) - len(on_route(wanted.prop, history))
 
-    def _asks_each_node(self, prop: str) -> bool:
+    def asks_each_node(self, prop: str) -> bool:
         is_tagged = EVERY_REPLICA in self.config.declaration.all_tags
         return prop in NEED_FINAL_READS_OF_EACH_NODE or (is_tagged and prop in OF_FINAL_STATE)
 
-    async def _unless_refuted_by_probes(
+    async def unless_refuted_by_probes(
         self, wanted: HistoryIs, window: Window | None, verdict: Verdict
     ) -> Verdict:
         if verdict.result is Result.FAILED or wanted.prop in NEED_FINAL_READS_OF_EACH_NODE:
             return verdict
-        checks = replace(self, measures_power=False)
-        for history in probe_histories(wanted.prop, wanted.model, self._history(wanted)):
+        checks, whole = replace(self, measures_power=False), self.history(wanted)
+        for history in probe_histories(wanted.prop, wanted.model, whole):
             if window is None:
                 found = await checks._check_as_recorded(wanted, history)
             else:
                 found = await checks._check_window(wanted, window, history)
             if found.result is Result.FAILED:
                 return replace(found, evidence=[*found.evidence, _PROBE_NOTE])
-        return verdict
+        voided = voided_probes(wanted.prop, wanted.model, whole)
+        return verdict.excused_by(PROBE_KEY_MISSED.used(voided))
 
     async def _check_as_recorded(self, wanted: HistoryIs, history: History) -> Verdict:
         """Run the checker, without the reads and the evidence that the whole run requires."""
         if wanted.prop == LOST:
-            options: dict[str, Any] = {"faults": self._faults()}
-            verdict = self._check(LOST, history, options)
+            options: dict[str, Any] = {"faults": self.applied_faults()}
+            verdict = self.check(LOST, history, options)
         else:
             options = {} if wanted.model is None else {"model": wanted.model}
             verdict = await self._run_checker(wanted, history)
         if _has_own_model(wanted):
             return verdict
-        return self._unless_paged(wanted.prop, verdict, history, options)
+        return self.unless_paged(wanted.prop, verdict, history, options)
 
     async def _check_property(self, wanted: HistoryIs, window: Window | None) -> Verdict:
         if window is not None:
-            verdict = await self._check_window(wanted, window, self._history(wanted))
+            verdict = await self._check_window(wanted, window, self.history(wanted))
         elif _has_own_model(wanted):
             if self.gathers and wanted.prop in NEED_FINAL_READS:
                 await self.final_reads.read_finals()
-            verdict = await self._run_checker(wanted, self._history(wanted))
+            verdict = await self._run_checker(wanted, self.history(wanted))
         else:
             with self.time_limit.suspended():
                 verdict = await self._check_whole_run(wanted)
             if wanted.prop in _NEED_EVIDENCE:
-                verdict = self._with_seed_hint(verdict)
+                verdict = self.with_seed_hint(verdict)
         return verdict
 
-    def _check(self, prop: str, history: History, options: Mapping[str, Any]) -> Verdict:
+    def check(self, prop: str, history: History, options: Mapping[str, Any]) -> Verdict:
         return run_checker(prop, history, options, self.config, measures_power=self.measures_power)
 
     async def _review_leases(
@@ -164,16 +165,16 @@ class HistoryChecks:
         return leases.explain(verdict, history)
 
     def _leases(self) -> Leases:
-        return Leases.of(self.config, self.phases, self._faults())
+        return Leases.of(self.config, self.phases, self.applied_faults())
 
     async def _check_whole_run(self, wanted: HistoryIs) -> Verdict:
         prop, options = wanted.prop, {} if wanted.model is None else {"model": wanted.model}
 
         def check() -> Verdict:
             state = {"running": self._undisturbed_nodes()} if each_node else {}
-            return self._check(prop, self._history(wanted), {**options, **state})
+            return self.check(prop, self.history(wanted), {**options, **state})
 
-        faults = self._faults()
+        faults = self.applied_faults()
         each_node = prop in NEED_FINAL_READS_OF_EACH_NODE
         reads_finals = each_node or prop in NEED_FINAL_READS
         obstacle = None
@@ -186,31 +187,27 @@ class HistoryChecks:
         if prop in OF_MESSAGES:
             from planc_runtime.engine.evidence.interrupted_takes import unless_interrupted
 
-            verdict = unless_interrupted(verdict, self._history(wanted), self.faults.at_steps())
+            verdict = unless_interrupted(verdict, self.history(wanted), self.faults.at_steps())
         passed = self.gathers and prop == "linearizable" and verdict.result is Result.PASSED
         deleted = any(
             map(self.final_reads.reserved_keys.deletes_reserved_keys, self.phases.workloads)
         )
-        if passed and (deleted or lacks_survivors(self._history(wanted), faults)):
+        if passed and (deleted or lacks_survivors(self.history(wanted), faults)):
             await self.final_reads.read_survivors(_SURVIVOR_TIMEOUT)
             await self.queue_drain.drain()
             verdict = check()
-        if (
-            self.gathers
-            and verdict.result is Result.PASSED
-            and self._needs_reads_for_sessions(wanted)
-        ):
+        if verdict.result is Result.PASSED and self._needs_reads_for_sessions(wanted):
             await self.final_reads.read_survivors(_SURVIVOR_TIMEOUT)
             verdict = check()
-        verdict = self._unless_paged(prop, verdict, self._history(wanted), options)
+        verdict = self.unless_paged(prop, verdict, self.history(wanted), options)
         needs_replicas = EVERY_REPLICA in self.config.declaration.all_tags and self.phases.workloads
         if obstacle and needs_replicas and verdict.result is Result.PASSED:
             return Verdict(Result.INCONCLUSIVE, obstacle, wanted.describe())
         if prop == "mutually-exclusive" and is_at_least(CONFIRMS, self.config):
-            return locked_across(verdict, self._history(wanted), faults)
-        return holds_across(prop, verdict, self._history(wanted), faults)
+            return locked_across(verdict, self.history(wanted), faults)
+        return holds_across(prop, verdict, self.history(wanted), faults)
 
-    def _unless_paged(
+    def unless_paged(
         self, prop: str, verdict: Verdict, history: History, options: Mapping[str, Any]
     ) -> Verdict:
         """Review a failure after the last of its reads, because a lagging list looks paged too."""
@@ -222,14 +219,14 @@ class HistoryChecks:
         from planc_runtime.engine.verdicts.paged_reads import unless_paged
 
         def check(rest: History) -> Verdict:
-            return self._check(prop, rest, options)
+            return self.check(prop, rest, options)
 
         clients = [
             *(each.client for each in self.phases.workloads),
             *(client for client, _ in self.oplog.calls),
         ]
         return unless_paged(
-            prop, verdict, history, check, self._faults(), is_api=any(map(is_api, clients))
+            prop, verdict, history, check, self.applied_faults(), is_api=any(map(is_api, clients))
         )
 
     def _needs_reads_for_sessions(self, wanted: HistoryIs) -> bool:
@@ -237,7 +234,9 @@ class HistoryChecks:
         version = simulator_version(self.config.declaration, self.config.options)
         if wanted.prop not in SESSION_PROPERTIES or (version or STRESS_RUNS) < STRESS_RUNS:
             return False
-        return self.gathers and lacks_sessions(wanted.prop, self._history(wanted), self._faults())
+        return self.gathers and lacks_sessions(
+            wanted.prop, self.history(wanted), self.applied_faults()
+        )
 
     async def _check_window(
         self, wanted: HistoryIs, window: Window, full_history: History
@@ -264,7 +263,7 @@ class HistoryChecks:
 
         return unless_silent(verdict, full_history, window, self.phases)
 
-    def _history(self, wanted: HistoryIs) -> History:
+    def history(self, wanted: HistoryIs) -> History:
         """Return the history that the checker of an expectation examines."""
         history = self._operations(wanted)
         if self.keeps_to_route:
@@ -293,24 +292,22 @@ class HistoryChecks:
         running = {node.display_name for node in self.topology.nodes() if node.running}
         return running.difference(*(each.targets for each in active))
 
-    def _faults(self) -> list[Fault]:
+    def applied_faults(self) -> list[Fault]:
         return faults_of([each.record for each in self.faults.all], lone_nodes(self.topology))
 
     async def _run_checker(self, wanted: HistoryIs, history: History) -> Verdict:
         """Run a checker. A user-defined model (`module:function`) runs wherever user code runs."""
         prop, model = wanted.prop, wanted.model
         if model is None or not _has_own_model(wanted):
-            return self._check(prop, history, {} if model is None else {"model": model})
+            return self.check(prop, history, {} if model is None else {"model": model})
         if prop not in NEED_FINAL_READS:
             history = as_client_operations(history, self.phases.workloads)
         verdict = await self.user_code.check_history(prop, history, model, self.user_code.folders())
         if verdict is not None:
             return verdict
-        return self._check(
-            prop, history, {"model": load_reference(model, self.user_code.folders())}
-        )
+        return self.check(prop, history, {"model": load_reference(model, self.user_code.folders())})
 
-    def _with_seed_hint(self, verdict: Verdict) -> Verdict:
+    def with_seed_hint(self, verdict: Verdict) -> Verdict:
         """Add a hint if a pinned seed kept the load from gathering the evidence that a verdict
         lacks.
         """
@@ -326,95 +323,6 @@ class HistoryChecks:
         )
         return replace(verdict, measured=f"{verdict.measured}; {hint}")
 
-    async def acknowledged_writes(self, wanted: AcknowledgedWrites) -> Verdict:
-        """Evaluate `no acknowledged write is lost`, or that some is."""
-        with self.time_limit.suspended():
-            checks = replace(self, keeps_to_route=not self._asks_each_node(LOST))
-            verdict = await checks._durability(wanted)
-        verdict = await self._unless_refuted_by_probes(HistoryIs(None, LOST), None, verdict)
-        verdict = self._with_seed_hint(verdict)
-        return _inverted(verdict, wanted.describe()) if wanted.lost else verdict
-
-    async def _durability(self, wanted: AcknowledgedWrites) -> Verdict:
-        unavailable, call_histories = None, []
-        if self.gathers:
-            unavailable = await self.final_reads.read_finals()
-            if not (unavailable and self.phases.workloads):
-                call_histories = await self.final_reads.read_called()
-        elif not (self.phases.workloads and self.oplog.history.of_operation("final_read")):
-            unavailable = "nothing was read back"
-        if unavailable is not None and not call_histories:
-            return Verdict(Result.INCONCLUSIVE, unavailable, wanted.describe())
-        verdicts = [self._check_call_durability(each) for each in call_histories]
-        if any(verdict.result is Result.FAILED for verdict in verdicts):
-            call_histories, catch_up = await self._caught_up_calls()
-            verdicts = [self._check_call_durability(e, is_last=True) for e in call_histories]
-            verdicts = [catch_up.added_to(worst(*verdicts))]
-        keys = {canonical(operation.key) for each in call_histories for operation in each}
-
-        def of_loads() -> History:
-            history = self._history(HistoryIs(None, LOST))
-            if not keys:
-                return history
-            return history.where(
-                lambda o: bool(o.workload) or o.f == "final_read" or canonical(o.key) not in keys
-            )
-
-        if self.phases.workloads:
-            options = {"faults": self._faults()}
-            verdict = await self.convergence.converged(
-                lambda: self._check(LOST, of_loads(), options)
-            )
-            verdicts.insert(0, self._unless_paged(LOST, verdict, of_loads(), options))
-        histories = [of_loads(), *call_histories]
-        verdict = durable_across(worst(*verdicts), histories, self._faults())
-        return self._durable_in_each_cluster(verdict, histories)
-
-    async def _caught_up_calls(self) -> tuple[list[History], CatchUp]:
-        """Repeat the final reads of what calls wrote, and return the histories that count."""
-        counted: list[History] = []
-
-        async def is_good(turn: int | None = None) -> bool:
-            histories = await self.final_reads.read_called(turn)
-            results = {self._check_call_durability(each).result for each in histories}
-            # A node that does not answer a confirmation takes nothing away.
-            if turn is None or Result.FAILED in results:
-                counted[:] = histories
-            return Result.FAILED not in results
-
-        return counted, await self.convergence.catch_up(is_good, is_good)
-
-    def _durable_in_each_cluster(self, verdict: Verdict, histories: list[History]) -> Verdict:
-        """Require evidence from each cluster's own data if clients write to several."""
-        clusters = dict.fromkeys(
-            [*(each.on.name for each in self.phases.workloads), *self.oplog.call_histories]
-        )
-        if len(clusters) <= 1:
-            return verdict
-        began = min((o.invoked for history in histories for o in history), default=0.0)
-        for cluster in clusters:
-            nodes = {node.display_name for node in self.topology.nodes_of(cluster)}
-            own = [History([o for o in each if o.cluster == cluster]) for each in histories]
-            restarts = [
-                fault
-                for fault in self._faults()
-                if fault.restarts and fault.start > began and nodes.issuperset(fault.targets)
-            ]
-            if Evidence(map(normalize_history, own)).changes:
-                verdict = durable_across(verdict, own, restarts)
-        return verdict
-
-    def _check_call_durability(self, history: History, *, is_last: bool = False) -> Verdict:
-        """Check the durability of calls. They are not in the main history, so their indices are
-        dropped.
-        """
-        options = {"faults": self._faults()}
-        verdict = self._check(LOST, history, options)
-        if is_last:
-            verdict = self._unless_paged(LOST, verdict, history, options)
-        data = {k: v for k, v in verdict.data.items() if k not in ("operations", "evidence")}
-        return replace(verdict, measured=f"of what calls wrote: {verdict.measured}", data=data)
-
 
 def _may_be_leased(wanted: HistoryIs) -> bool:
     return wanted.prop in OF_LOCKS and wanted.model in (None, "lease")
@@ -429,6 +337,6 @@ def _has_own_model(wanted: HistoryIs) -> bool:
     return ":" in (wanted.model or "")
 
 
-def _inverted(verdict: Verdict, wanted: str) -> Verdict:
+def inverted(verdict: Verdict, wanted: str) -> Verdict:
     """Invert a verdict, for a known weakness that the run is expected to show."""
     return replace(verdict, result=OPPOSITE[verdict.result], wanted=wanted)

@@ -100,7 +100,14 @@ def build_statements(
         late_effects,
         evidence.proof,
         partial(_set_up_diagnosis, run),
-        OpenProperties(recorder, oplog, phases, faults, checks.evaluator.judge_again),
+        OpenProperties(
+            recorder,
+            oplog,
+            phases,
+            faults,
+            checks.evaluator.judge_again,
+            evidence.convergence.begin_afresh,
+        ),
         starting,
     )
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, checks.measures)

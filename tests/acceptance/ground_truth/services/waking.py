@@ -8,7 +8,7 @@ import time
 
 from reference import Service, Status
 
-OUTAGE = 20.0
+OUTAGE, LONG_LAG = 20.0, 3.0
 
 
 class Waking(Service):
@@ -56,8 +56,12 @@ class Waking(Service):
             return Status(503)
         if self.is_wrong():
             return "nobody wrote this"
-        if self.has("stale_reads") and self.has_just_woken(1) and key != "planc-probe":
+        lag = {"stale_reads": 1, "long_lag": LONG_LAG}.get(self.behaviour, 0)
+        if self.has_just_woken(lag) and key != "planc-probe":
             return self.previous.get(key)
+        return self.values.get(key)
+
+    async def on_quorum(self, key):
         return self.values.get(key)
 
     async def on_draw(self, key):
