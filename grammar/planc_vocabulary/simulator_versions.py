@@ -28,7 +28,8 @@ whose TCP client leaves a connection with unread data."""
 PROVES_OPERATIONS = 11
 """The first version in which each operation of a load must have worked."""
 RECORDS_PROBES = 12
-"""The first version whose history has the probes of a recovery, and the final reads of calls."""
+"""The first version whose history has the probes of a recovery and the final reads of calls, and
+whose adjacent checks share the time in which replicas may catch up."""
 AWAITS_STARTS = 12
 """The first version in which a line waits for a node that was started again."""
 LOSES_ANSWERS = 12
