@@ -15,7 +15,7 @@ from functools import partial
 from typing import Any
 
 from planc_runtime.clients.error_samples import ErrorSamples
-from planc_runtime.engine.loads.load_worker import LoadWorker
+from planc_runtime.engine.loads.load_share import LoadShare
 from planc_runtime.engine.loads.recoveries import Recoveries
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -24,7 +24,7 @@ from planc_runtime.engine.task_groups import first_error
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.history import History
-from planc_runtime.optional.linux.forked_worker import Channel, forked
+from planc_runtime.optional.linux.forked_process import Channel, forked
 from planc_runtime.workloads.fault_state import FaultReader, FaultState
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.unique_counter import UniqueCounter
@@ -36,7 +36,7 @@ _ABORT_TIMEOUT = 10.0
 
 
 @dataclass
-class _WorkerResult:
+class _ShareResult:
     columns: Columns
     values: UniqueCounter
     processes: UniqueCounter
@@ -49,7 +49,7 @@ class _WorkerResult:
 
 
 async def drive_in_processes(
-    worker: LoadWorker,
+    share: LoadShare,
     parts: int,
     seconds: float | None,
     until: asyncio.Future[float] | None,
@@ -58,38 +58,38 @@ async def drive_in_processes(
     overload: OverloadMonitor,
 ) -> LoadStats:
     """Drive a workload from several processes. Their operations go to `OperationLog.unmerged`."""
-    oplog.forked.add(worker.spec.name)
+    oplog.forked.add(share.spec.name)
     async with AsyncExitStack() as stack:
         try:
             channels = [
                 await stack.enter_async_context(forked(partial(_work, each, seconds), each.hosts))
-                for each in _split(worker, parts)
+                for each in _split(share, parts)
             ]
         except OSError as error:
-            message = f"cannot start the processes of {worker.spec.name}: {error.strerror}"
+            message = f"cannot start the processes of {share.spec.name}: {error.strerror}"
             raise CannotRun(message, help="use fewer `processes`") from error
         for channel in channels:
-            await _receive(worker, channel, oplog, overload)
-        await worker.wait_for_start()
-        with worker.reporting():
-            return await _coordinate(worker, channels, until, context, oplog, overload)
+            await _receive(share, channel, oplog, overload)
+        await share.wait_for_start()
+        with share.reporting():
+            return await _coordinate(share, channels, until, context, oplog, overload)
 
 
-def _split(worker: LoadWorker, parts: int) -> Iterator[LoadWorker]:
-    values, processes = worker.values.fork(parts), worker.processes.fork(parts)
+def _split(share: LoadShare, parts: int) -> Iterator[LoadShare]:
+    values, processes = share.values.fork(parts), share.processes.fork(parts)
     for part in range(parts):
         yield replace(
-            worker,
-            spec=replace(worker.spec, part=part, parts=parts),
-            members=worker.members[part::parts],
+            share,
+            spec=replace(share.spec, part=part, parts=parts),
+            members=share.members[part::parts],
             values=values[part],
             processes=processes[part],
-            assignments=None if part else worker.assignments,
+            assignments=None if part else share.assignments,
         )
 
 
 async def _coordinate(
-    worker: LoadWorker,
+    share: LoadShare,
     channels: Sequence[Channel],
     until: asyncio.Future[float] | None,
     context: EvalContext,
@@ -103,8 +103,8 @@ async def _coordinate(
     async def publish_roles() -> None:
         published = None
         while True:
-            leaders = {each.node for each in worker.endpoints if each.leads and each.leads()}
-            replicas = {e.node for e in worker.endpoints if e.is_replica and e.is_replica()}
+            leaders = {each.node for each in share.endpoints if each.leads and each.leads()}
+            replicas = {e.node for e in share.endpoints if e.is_replica and e.is_replica()}
             if (leaders, replicas) != published:
                 published = leaders, replicas
                 broadcast("roles", leaders, replicas)
@@ -128,17 +128,17 @@ async def _coordinate(
             lambda done: None if done.cancelled() else broadcast("until", done.result())
         )
     publishers = [asyncio.create_task(publish_roles())]
-    if worker.recoveries is not None:
-        publishers.append(asyncio.create_task(publish_recoveries(worker.recoveries)))
-    if worker.faults is not None:
-        publishers.append(asyncio.create_task(publish_faults(worker.faults)))
-    if worker.assignments is not None:
-        worker.assignments.listener = lambda each: channels[0].say(("sides", each))
-        worker.assignments.publish(worker.assignments.latest)
+    if share.recoveries is not None:
+        publishers.append(asyncio.create_task(publish_recoveries(share.recoveries)))
+    if share.faults is not None:
+        publishers.append(asyncio.create_task(publish_faults(share.faults)))
+    if share.assignments is not None:
+        share.assignments.listener = lambda each: channels[0].say(("sides", each))
+        share.assignments.publish(share.assignments.latest)
     receivers = [
-        asyncio.create_task(_receive(worker, channel, oplog, overload)) for channel in channels
+        asyncio.create_task(_receive(share, channel, oplog, overload)) for channel in channels
     ]
-    total = LoadStats(worker.spec.name)
+    total = LoadStats(share.spec.name)
     try:
         for part in await asyncio.shield(asyncio.gather(*receivers)):
             assert part is not None
@@ -146,8 +146,8 @@ async def _coordinate(
     finally:
         for publisher in publishers:
             publisher.cancel()
-        if worker.assignments is not None:
-            worker.assignments.listener = None
+        if share.assignments is not None:
+            share.assignments.listener = None
         # The operations completed before an abort are still evidence.
         broadcast("abort")
         await asyncio.wait([*publishers, *receivers], timeout=_ABORT_TIMEOUT)
@@ -155,25 +155,25 @@ async def _coordinate(
 
 
 async def _receive(
-    worker: LoadWorker, channel: Channel, oplog: OperationLog, overload: OverloadMonitor
+    share: LoadShare, channel: Channel, oplog: OperationLog, overload: OverloadMonitor
 ) -> LoadStats | None:
     """Wait until a process is ready, or receive its result. Raises the error that ended it."""
     try:
-        result: _WorkerResult | None = await channel.hear()
+        result: _ShareResult | None = await channel.hear()
     except EOFError:
         raise CannotRun(
-            f"a process of the workload {worker.spec.name} was killed",
+            f"a process of the workload {share.spec.name} was killed",
             help="its operations are lost; check whether the host ran out of memory",
         ) from None
     if result is None:
         return None
     oplog.unmerged.append(result.columns)
     overload.spans += result.overloaded
-    worker.members[0].client.added.update(result.added)
-    if (errors := worker.members[0].client.errors) is not None:
+    share.members[0].client.added.update(result.added)
+    if (errors := share.members[0].client.errors) is not None:
         errors.merge(result.errors)
-    worker.values.merge(result.values)
-    worker.processes.merge(result.processes)
+    share.values.merge(result.values)
+    share.processes.merge(result.processes)
     if result.error is not None:
         kind, fields = result.error
         error = kind.__new__(kind, fields["message"])
@@ -185,14 +185,14 @@ async def _receive(
 # --- in the forked process
 
 
-async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> None:
-    history, overload = History(), OverloadMonitor(worker.context.now)
-    client = worker.members[0].client
+async def _work(share: LoadShare, seconds: float | None, channel: Channel) -> None:
+    history, overload = History(), OverloadMonitor(share.context.now)
+    client = share.members[0].client
     added, errors = client.added, client.errors or ErrorSamples()
     added.clear()  # The parent has the counts from before the fork.
     errors.clear()
-    result = _WorkerResult(
-        history.columns, worker.values, worker.processes, overload.spans, added, errors
+    result = _ShareResult(
+        history.columns, share.values, share.processes, overload.spans, added, errors
     )
     leaders: set[str] = set()
     replicas: set[str] = set()
@@ -202,13 +202,13 @@ async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> 
             leads=partial(leaders.__contains__, each.node),
             is_replica=each.is_replica and partial(replicas.__contains__, each.node),
         )
-        for each in worker.endpoints
+        for each in share.endpoints
     ]
     start_signal, until = asyncio.Event(), asyncio.get_running_loop().create_future()
-    faults = worker.faults() if worker.faults else FaultState(False, 0, 0, 0)
+    faults = share.faults() if share.faults else FaultState(False, 0, 0, 0)
 
     async def drive() -> None:
-        own = replace(worker, endpoints=known, faults=lambda: faults)
+        own = replace(share, endpoints=known, faults=lambda: faults)
         async with own.connected() as connections:
             channel.say(None)
             await start_signal.wait()
@@ -224,12 +224,12 @@ async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> 
                         nodes.clear()
                         nodes.update(new)
                     start_signal.set()
-                case "recoveries", counts if worker.recoveries is not None:
-                    worker.recoveries.counts |= counts
+                case "recoveries", counts if share.recoveries is not None:
+                    share.recoveries.counts |= counts
                 case "faults", state:
                     faults = state
-                case "sides", assignment if worker.assignments is not None:
-                    worker.assignments.publish(assignment)
+                case "sides", assignment if share.assignments is not None:
+                    share.assignments.publish(assignment)
                 case "until", moment:
                     until.set_result(moment)
                 case _:
@@ -240,7 +240,7 @@ async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> 
     if driving.done() and (error := driving.exception()):
         error = first_error(error) if isinstance(error, BaseExceptionGroup) else error
         if not isinstance(error, PlancError):
-            error = CannotRun(f"a process of the workload {worker.spec.name} raised {error!r}")
+            error = CannotRun(f"a process of the workload {share.spec.name} raised {error!r}")
         result.error = type(error), vars(error)
     driving.cancel()
     channel.say(result)

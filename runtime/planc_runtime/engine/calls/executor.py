@@ -294,7 +294,7 @@ class CallExecutor:
         """Return the idle connections for a call, and the host that they belong to."""
         is_setup = bool(DEFAULT_NODES.get()) and host == TESTER
         if is_setup and client.over == "sql" and self.user_code.runs_only_probes:
-            # `after ready` borrows the worker of the probes, which has loaded the driver.
+            # `after ready` borrows the process of the probes, which has loaded the driver.
             host = OBSERVER
         # The key includes the incarnation, because a connection does not survive a restart.
         idle = self._idle.setdefault(

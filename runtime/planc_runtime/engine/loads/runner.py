@@ -20,8 +20,8 @@ from planc_runtime.engine.loads.flow_expectations import (
     sent_flows,
 )
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
+from planc_runtime.engine.loads.load_share import LoadClient, LoadShare
 from planc_runtime.engine.loads.load_spec_builder import load_spec
-from planc_runtime.engine.loads.load_worker import LoadClient, LoadWorker
 from planc_runtime.engine.loads.policy import LoadPolicy
 from planc_runtime.engine.loads.recoveries import RecoveryWatcher
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -131,10 +131,10 @@ class LoadRunner:
             else:
                 reason = "it has a duration, a `rate` or a number of `operations`"
                 self.aim.remark(f"`{workload.name}` meets the faults only at random, as {reason}")
-        worker = self._worker(workload, spec, nodes, parts, direct=workload.nodes is not None)
-        worker = replace(worker, sender=sender, faults=self.policy.fault_state)
+        share = self._share(workload, spec, nodes, parts, direct=workload.nodes is not None)
+        share = replace(share, sender=sender, faults=self.policy.fault_state)
         await self.faults.extend_to_new_hosts()
-        names = tuple(each.node for each in worker.endpoints)
+        names = tuple(each.node for each in share.endpoints)
         homes = [each for each in nodes if each.name in names[: spec.clients]]
         is_sticky = workload.client.route == "sticky" and len(names) > 1
         async with (
@@ -143,35 +143,33 @@ class LoadRunner:
             if is_sticky and seeks_conditions(self.config)
             else nullcontext()
         ) as recoveries:
-            worker = replace(worker, recoveries=recoveries, start=start)
-            with self._watching_sides(workload, worker) as worker:
-                load = await self._drive(workload.client, worker, parts, seconds, until)
+            share = replace(share, recoveries=recoveries, start=start)
+            with self._watching_sides(workload, share) as share:
+                load = await self._drive(workload.client, share, parts, seconds, until)
         return replace(load, nodes=names)
 
     @contextmanager
-    def _watching_sides(self, workload: Workload, worker: LoadWorker) -> Iterator[LoadWorker]:
-        """Record how faults divide a load's nodes, and yield its worker with any side probes."""
-        if len(worker.endpoints) < 2 or not self._judges_sides():
-            yield worker
+    def _watching_sides(self, workload: Workload, share: LoadShare) -> Iterator[LoadShare]:
+        """Record how faults divide a load's nodes, and yield its share with any side probes."""
+        if len(share.endpoints) < 2 or not self._judges_sides():
+            yield share
             return
         from planc_runtime.engine.loads.divisions import DivisionWatcher
 
-        watcher = DivisionWatcher(self.topology, self.faults, workload, worker.endpoints)
-        spec, passed_on = worker.spec, set[tuple[str, float]]()
-        members = [
-            e._replace(client=replace(e.client, passed_on=passed_on)) for e in worker.members
-        ]
-        worker = replace(worker, members=members)
+        watcher = DivisionWatcher(self.topology, self.faults, workload, share.endpoints)
+        spec, passed_on = share.spec, set[tuple[str, float]]()
+        members = [e._replace(client=replace(e.client, passed_on=passed_on)) for e in share.members]
+        share = replace(share, members=members)
         if self.config.run is Run.STRESS:
             # A second login may end the session of the only client.
             may_log_in = spec.clients > 1 or workload.client.token is None
             if may_log_in and any(spec.probing_operations(changes=e) for e in (False, True)):
                 spec = replace(spec, probes_sides=True)
-                worker = replace(worker, spec=spec, assignments=watcher.assignments)
+                share = replace(share, spec=spec, assignments=watcher.assignments)
             else:
                 self.phases.unprobed.add(workload.name)
         with watcher.watching():
-            yield worker
+            yield share
         self.phases.divisions += watcher.divisions
 
     def _judges_sides(self) -> bool:
@@ -186,7 +184,7 @@ class LoadRunner:
     async def _drive(
         self,
         client: Client,
-        worker: LoadWorker,
+        share: LoadShare,
         parts: int,
         seconds: float | None,
         until: asyncio.Future[float] | None,
@@ -196,19 +194,19 @@ class LoadRunner:
             parts > 1
             and not (client.token and client.token.once)
             and FORKS_ANY_WORK
-            and not self._has_worker_processes(client)
+            and not self._has_python_processes(client)
             and not self.controls.applies_defect
             and not self.oplog.is_watched
         ):
             merged: LoadStats = await optional_parts.drive_in_processes(
-                worker, parts, seconds, until, self.context, self.oplog, self.overload
+                share, parts, seconds, until, self.context, self.oplog, self.overload
             )
             return merged
-        async with worker.connected() as connections:
-            await worker.wait_for_start()
-            with worker.reporting():
-                load = await worker.drive(connections, self.oplog.history, seconds, until)
-        if count := self.reserved_keys.exclude_rejected(worker.spec):
+        async with share.connected() as connections:
+            await share.wait_for_start()
+            with share.reporting():
+                load = await share.drive(connections, self.oplog.history, seconds, until)
+        if count := self.reserved_keys.exclude_rejected(share.spec):
             writes = plural(count, "write")
             self.recorder.summary.remarks.append(
                 f"the store rejected {writes} to planc's reserved keys, which no measure counts"
@@ -236,7 +234,7 @@ class LoadRunner:
             return replace(spec, keys=keys, client_suffix=suffix)
         return spec
 
-    def _worker(
+    def _share(
         self,
         workload: Workload,
         spec: LoadSpec,
@@ -244,7 +242,7 @@ class LoadRunner:
         parts: int,
         *,
         direct: bool,
-    ) -> LoadWorker:
+    ) -> LoadShare:
         client = workload.client
         clients = [
             self.client_factory.client_spec(client, workload.timeout, part) for part in range(parts)
@@ -264,7 +262,7 @@ class LoadRunner:
             if isinstance(world, SeedsHosts):
                 world.seed_host(name, f"client-{stream}-{position + 1}")
             members.append(LoadClient(position, clients[position % parts], world.host(name)))
-        return LoadWorker(
+        return LoadShare(
             self.context,
             self.recorder,
             self.phases,
@@ -291,8 +289,8 @@ class LoadRunner:
             ),
         )
 
-    def _has_worker_processes(self, client: Client) -> bool:
-        """Return whether a client runs in worker processes, which then share the load."""
+    def _has_python_processes(self, client: Client) -> bool:
+        """Return whether a client runs in Python processes, which then share the load."""
         in_python = client.python or (client.token and client.token.client.python)
         return bool(in_python) and isinstance(self.topology.world, CanExec)
 

@@ -1,4 +1,4 @@
-"""Worker that creates and drives one process's share of a workload's clients."""
+"""One process's share of a workload's clients, which it creates and drives."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ class LoadClient(NamedTuple):
 
 
 @dataclass(frozen=True)
-class LoadWorker:
+class LoadShare:
     context: EvalContext
     recorder: Recorder
     phases: RunPhases

@@ -1,4 +1,4 @@
-"""Forking of worker processes that run their own event loop and keep access to the test network.
+"""Forking of processes that run their own event loop and keep access to the test network.
 
 Forking is necessary because the operations of a plan are bound to functions that cannot be pickled.
 """
@@ -96,7 +96,7 @@ def _fork(work: Work, hosts: Sequence[Context]) -> tuple[int, socket.socket]:
             # This thread is inside a task of the parent's loop, so the new loop needs its own
             # thread.
             thread = threading.Thread(
-                target=interruptible_loop.run, args=(lambda: _run_worker(work, child_end),)
+                target=interruptible_loop.run, args=(lambda: _run_child(work, child_end),)
             )
             thread.start()
             thread.join()
@@ -120,7 +120,7 @@ def _release_inherited(keep_open: Container[int]) -> None:
                 os.dup2(devnull, descriptor)
 
 
-async def _run_worker(work: Work, end: socket.socket) -> None:
+async def _run_child(work: Work, end: socket.socket) -> None:
     asyncio.get_running_loop().set_default_executor(socket_factory.ContextExecutor())
     channel = await Channel.over(end)
     with contextlib.suppress(EOFError):
