@@ -1,8 +1,8 @@
 """The division of a scenario's statements into titled parts.
 
-A title does not change what its lines do, so they stand directly in the body of the scenario, and
-most tools need not know of parts. The variables of one body must have distinct names. If a part
-defines a name that the scenario has elsewhere, that name therefore gets primes, as in `reply'`.
+A title changes only which runs a measure covers, so its lines stand directly in the body of the
+scenario, and most tools need not know of parts. The variables of one body must have distinct names.
+If a part defines a name that the scenario has elsewhere, that name gets primes, as in `reply'`.
 """
 
 from __future__ import annotations

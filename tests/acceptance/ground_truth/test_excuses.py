@@ -41,7 +41,8 @@ class Site(Service):
         return Status(500) if self.requests % 2 else 1
 
     async def on_submit(self, key):
-        if not (self.has("drops_jobs") and len(self.jobs) % 4 == 1):
+        drops = self.has("drops_jobs") or self.after_restart("drops_jobs_later")
+        if not (drops and len(self.jobs) % 4 == 1):
             self.record(key)
         self.jobs[key] = time.monotonic()
 
@@ -146,7 +147,8 @@ CASES = {
     "jobs in time": (RUN, "job", "", "passed", set()),
     "a missed `until`": (RUN, "job", "drops_jobs", "failed", set()),
     "a missed `repeat until`": (RUN, "loop", "drops_jobs", "failed", set()),
-    "a miss after the recovery": (CRASH, "job", "drops_jobs", "failed", set()),
+    "a miss before a fault": (CRASH, "job", "drops_jobs", "failed", set()),
+    "a miss after the recovery": (CRASH, "job", "drops_jobs_later", "inconclusive", set()),
     "a miss under a fault": (
         "run traffic for 5s { at 1s crash n1 for 1s }", "job", "", "passed", {"flow under a fault"}
     ),

@@ -25,3 +25,14 @@ BODY = (
 )
 def test_an_edit(tmp_path, old, new, is_stopped):
     assert bool(unproven(tmp_path, BODY, old, new)) is is_stopped
+
+
+MEASURE = "run load for 1s; expect availability >= 95%"
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [(MEASURE, f'steps "b" {{ {MEASURE} }}'), (f'steps "b" {{ {MEASURE} }}', MEASURE)],
+)
+def test_a_title_changes_the_runs_that_a_measure_covers(tmp_path, old, new):
+    assert unproven(tmp_path, f"run load for 9s; {old}", old, new)

@@ -1,4 +1,4 @@
-"""Detection of the measures that cover fewer runs, because another measure now judges those first.
+"""Detection of the measures that cover other runs, because an earlier measure or a part has moved.
 
 It estimates from the plan what the runtime's module of the same name decides during a run.
 """
@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from itertools import islice
 
 from planc import model as m
+from planc.model.titled_parts import sections
 from planc.tools.diff.canonical_form import Canonicalizer, Form
 from planc.tools.diff.change import DIFFERENT, WEAKER
 from planc.tools.diff.change_collector import Differ
@@ -40,7 +41,7 @@ def compare_measured_runs(differ: Differ, old: m.Scenario, new: m.Scenario) -> N
     for before in previous:
         alike = [each for each in after if each.name == before.name and each.last >= before.last]
         alike = [each for each in alike if each.form == before.form] or alike
-        if alike and all(each.first > before.first for each in alike):
+        if alike and all(each.first != before.first for each in alike):
             line = alike[0].line
             subject = f"the runs that `{differ.new.text(line.span)}` covers"
             texts = (f"from run {before.first} on", f"from run {alike[0].first} on")
@@ -50,18 +51,26 @@ def compare_measured_runs(differ: Differ, old: m.Scenario, new: m.Scenario) -> N
 
 def _coverage(canon: Canonicalizer, scenario: m.Scenario) -> Iterator[_Covered]:
     earlier: list[m.Run | m.Over | m.Measure] = []
-    for line in islice(_in_order(canon.side, scenario.body), _MOST_STATEMENTS):
-        if isinstance(line, m.Run | m.Over):
-            earlier.append(line)
-        elif isinstance(line, m.Expect):
-            for measure in (each for each in m.walk(line) if isinstance(each, m.Measure)):
-                yield _Covered(line, canon.of(line, {}), measure.name, *_runs(measure, earlier))
-                earlier.append(measure)
+    for part, body in sections(scenario):
+        part_start = None if part is None else len(earlier)
+        for line in islice(_in_order(canon.side, body), _MOST_STATEMENTS):
+            if isinstance(line, m.Run | m.Over):
+                earlier.append(line)
+            elif isinstance(line, m.Expect):
+                for measure in (each for each in m.walk(line) if isinstance(each, m.Measure)):
+                    runs = _runs(measure, earlier, part_start)
+                    yield _Covered(line, canon.of(line, {}), measure.name, *runs)
+                    earlier.append(measure)
 
 
-def _runs(measure: m.Measure, earlier: Iterable[m.Run | m.Over | m.Measure]) -> tuple[int, int]:
+def _runs(
+    measure: m.Measure, earlier: Iterable[m.Run | m.Over | m.Measure], part_start: int | None
+) -> tuple[int, int]:
+    """`part_start` is the position in `earlier` at which the measure's titled part begins."""
     first, last, judged = 1, 0, 0
-    for each in earlier:
+    for position, each in enumerate(earlier):
+        if position == part_start and not _is_between_marks(measure):
+            judged = last
         if isinstance(each, m.Measure):
             judged = last if _judges_for(each, measure) else judged
         elif _is_measured(each, measure):
@@ -69,8 +78,12 @@ def _runs(measure: m.Measure, earlier: Iterable[m.Run | m.Over | m.Measure]) -> 
     return first, last
 
 
+def _is_between_marks(measure: m.Measure) -> bool:
+    return measure.window is not None and measure.window.form == "between"
+
+
 def _judges_for(one: m.Measure, later: m.Measure) -> bool:
-    if later.window is not None and later.window.form == "between":
+    if _is_between_marks(later):
         return False
     workloads = {each.workload.key for each in (one, later) if each.workload}
     return (one.target is None) == (later.target is None) and len(workloads) < 2

@@ -64,7 +64,10 @@ class _Checklist:
 
     def entries(self, drawn: Collection[str]) -> Iterator[Entry]:
         for part in self.parts:
-            if isinstance(part, _CHECKS) and self.source_text.of(part.span) not in drawn:
+            is_poll = isinstance(part, m.FlowCall) and part.until is not None
+            if (is_poll or isinstance(part, _CHECKS)) and self.source_text.of(
+                part.span
+            ) not in drawn:
                 yield Entry(Role.CHECKS, terms.NESTED_CHECK.name, self.quoted(part.span))
         has = self.contents()
         for check in IMPLIED_CHECKS:

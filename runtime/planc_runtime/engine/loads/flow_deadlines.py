@@ -11,7 +11,7 @@ from math import inf
 from typing import NamedTuple
 
 from planc_runtime.checkers.operation_formatting import plural
-from planc_runtime.checkers.verdicts import passed, violated
+from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.engine.loads.flow_expectations import (
     ALL_TOO_SLOW,
     IsLimited,
@@ -90,12 +90,24 @@ def deadline_verdict(
         f"missed by {len(late):,} of {total} although no fault was active; "
         f"the first ended with {first.error}"
     )
-    # A poll repeats its request many times, and the last answer says the most.
-    requests = own_requests(first, operations) or [first]
-    proof = [*requests[:-1][:1], requests[-1]]
-    verdict = violated(deadline.describe(), measured, proof, culprits={proof[-1].index}, mark=LATE)
+    if any(fault.start <= first.invoked for fault in faults):
+        advice = (
+            "a part of the system may still have been recovering: raise the `within`, or state "
+            "how often it may be missed with `expect availability >= ...`"
+        )
+        verdict = inconclusive(deadline.describe(), measured)
+        verdict = replace(verdict, evidence=[advice], kind=ResultKind.FLOWS_STOPPED)
+    else:
+        verdict = _violation(deadline, measured, own_requests(first, operations) or [first])
     if prompt_errors(list(operations)).isdisjoint(o.index for o in late):
         verdict.data[ALL_TOO_SLOW] = True
+    return verdict
+
+
+def _violation(deadline: Deadline, measured: str, requests: Sequence[Operation]) -> Verdict:
+    # A poll repeats its request many times, and the last answer says the most.
+    proof = [*requests[:-1][:1], requests[-1]]
+    verdict = violated(deadline.describe(), measured, proof, culprits={proof[-1].index}, mark=LATE)
     return replace(verdict, kind=ResultKind.MISSED_DEADLINE)
 
 

@@ -23,10 +23,9 @@ from planc_vocabulary.excuses import (
     UNTIMED_REQUEST,
     ExcuseRule,
 )
+from planc_vocabulary.measures import MEASURES_BY_LABEL
 
 _DECLINED = DECLINED | {ReplyClass.REDIRECTED}
-_OF_ANSWERS = ("latency", "staleness", "send lag")
-"""The measures of an answer, whatever it says. A refusal contradicts no limit on them."""
 
 
 def covered_operations(
@@ -54,10 +53,13 @@ def covered_operations(
 def _covered(
     measure: str, operations: Sequence[Operation]
 ) -> Iterator[tuple[ExcuseRule, Operation]]:
+    row = MEASURES_BY_LABEL[measure]
+    # A refusal is an answer, so it contradicts no limit on the time that answers take.
+    times_answers = row.type == "duration" and not row.of_outages
     for each in operations:
         if each.own is not None and each.own.reply_class is ReplyClass.NOT_FOUND:
             yield ABSENT_KEY, each
-        elif each.reply_class in _DECLINED and measure not in _OF_ANSWERS:
+        elif each.reply_class in _DECLINED and not times_answers:
             yield DECLINED_REQUEST, each
 
 
