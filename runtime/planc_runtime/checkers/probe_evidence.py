@@ -1,7 +1,7 @@
 """What the requests that planc adds can show about a property.
 
 A probe can refute a property, but supports none: a write and a read of planc's own key must not
-stand in for the evidence that a load has failed to gather. So a checker first judges the history
+replace the evidence that a load has failed to gather. So a checker first judges the history
 without probes, and then the histories of `probe_histories`, in which only a violation counts.
 """
 
@@ -58,7 +58,7 @@ def on_route(prop: str, history: History) -> History:
 def probe_histories(prop: str, model: object, history: History) -> Iterator[History]:
     """Yield the histories in which the probes may violate a property."""
     by_cluster: dict[str | None, list[Operation]] = defaultdict(list)
-    of_data = []
+    of_data: list[Operation] = []
     for o in history:
         is_own_key = is_probe(o) and PROBE_KEY in o.args
         (by_cluster[o.cluster] if is_own_key else of_data).append(o)

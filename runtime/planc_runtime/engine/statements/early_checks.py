@@ -18,7 +18,7 @@ from planc_runtime.results.summary import ExpectationSummary
 
 
 class Place(NamedTuple):
-    """Where a statement stands in its block."""
+    """The position of a statement in its block."""
 
     line: int
     """The position of the block's own statement that it is, or that contains it."""
