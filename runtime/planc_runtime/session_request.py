@@ -38,6 +38,8 @@ class IndexedTest(TypedDict):
 
     name: str
     tags: list[str]
+    parts: list[str]
+    """The titles of its parts."""
     fields: dict[str, str]
     """The fields with which the reports list it as not selected."""
 

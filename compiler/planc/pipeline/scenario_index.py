@@ -91,6 +91,7 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         "known_bug": known_bug_of(plan, scenario),
         **_explored(plan, scenario),
         **_row_tags(scenario),
+        **_parts(scenario),
         "parameters": _parameters(scenario),
         "cases": _cases(plan, scenario),
     }
@@ -100,6 +101,11 @@ def _row_tags(scenario: m.Scenario) -> dict[str, list[list[str]]]:
     """Return an entry with the distinct tag lists of its rows, if any row has a tag."""
     distinct = sorted({row.tags for row in row_details(scenario)})
     return {"row_tags": [list(each) for each in distinct]} if any(distinct) else {}
+
+
+def _parts(scenario: m.Scenario) -> dict[str, list[str]]:
+    """Return an entry with the titles of its parts, if it has any."""
+    return {"parts": [each.title for each in scenario.parts]} if scenario.parts else {}
 
 
 def _explored(plan: m.Plan, scenario: m.Scenario) -> dict[str, list[list[str]]]:

@@ -48,6 +48,8 @@ class CompiledScenario:
     """The calls of each `explore together`, as CLIENT.OPERATION."""
     row_tags: tuple[tuple[str, ...], ...] = ()
     """The distinct tag lists of its rows."""
+    parts: tuple[str, ...] = ()
+    """The titles of its parts."""
 
     @property
     def all_tags(self) -> tuple[str, ...]:
@@ -230,6 +232,7 @@ def _plan(result: Result, plan: PlanResult) -> CompiledPlan:
             has_stack=bool(row.get("stacks")),
             known_bug=row.get("known_bug", ""),
             has_fixed_names=not (row["parameters"] or rate_in(row["tags"]) or "{" in row["title"]),
+            parts=tuple(row.get("parts", ())),
             seconds=row.get("seconds", 0.0),
             row_tags=tuple(map(tuple, row.get("row_tags", ()))),
             explored=tuple(map(frozenset, row.get("explored", ()))),

@@ -167,12 +167,14 @@ def _case_id(row: Iterable[Any]) -> str:
 def pytest_itemcollected(item: pytest.Item) -> None:
     """Add a scenario's tags as markers, and register them for `--strict-markers`.
 
-    `-k` also matches the whole title, because the test name may be truncated.
+    `-k` also matches the titles of parts, and the whole title, which the test name may truncate.
     """
     declaration = declaration_of(item)
     if declaration is None:
         return
-    item.extra_keyword_matches.update(title_keywords(title_of(item, declaration)))
+    item.extra_keyword_matches.update(
+        title_keywords(title_of(item, declaration), *declaration.parts)
+    )
     if item.config.pluginmanager.hasplugin("timeout"):
         # A scenario has its own timeout. pytest-timeout would raise inside a simulated node.
         item.add_marker(pytest.mark.timeout(0))
@@ -181,8 +183,8 @@ def pytest_itemcollected(item: pytest.Item) -> None:
         item.add_marker(tag)
 
 
-def title_keywords(title: str) -> tuple[str, str]:
-    return title, re.sub(r"\W+", "_", title)
+def title_keywords(*titles: str) -> set[str]:
+    return {*titles, *(re.sub(r"\W+", "_", title) for title in titles)}
 
 
 def register_tag(config: pytest.Config, tag: str) -> None:

@@ -99,7 +99,8 @@ class KeywordShortcut:
             return of_module(word) or of_test(word)
 
         for test in tests:
-            names = {test["name"], *test["tags"], *title_keywords(test["fields"]["title"])}
+            titles = title_keywords(test["fields"]["title"], *test["parts"])
+            names = {test["name"], *test["tags"], *titles}
             of_test = KeywordMatcher(names)
             if self._expression().evaluate(matches) or not is_certain:
                 return True

@@ -4,8 +4,8 @@ The schema allows properties only on a suite. A scenario's properties are theref
 its name ("test_x.line"), and are repeated in its system-out, which build servers display.
 `inconclusive` is a failure of its own type, because it must never let a build pass.
 A skip for a missing program or capability has the type `unavailable`, and a known bug is a skip
-of the type `xfailed`. The cases of titled parts follow that of their scenario, which still has
-every failure.
+of the type `xfailed`. A scenario with titled parts has a case for each part, and one of its own
+only for a result that no part has, so that each failure is counted once.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from planc_runtime.report.plain_text import describe, idle_faults, in_short
 from planc_runtime.results.detection_power import power_of
 from planc_runtime.results.junit_xml_serializer import junit_document, suite_element
 from planc_runtime.results.manifest import DID_NOT_RUN, GATES_JUNIT
-from planc_runtime.results.part_verdicts import part_results
+from planc_runtime.results.part_verdicts import has_result_of_its_own, part_results
 from planc_runtime.results.quality_gate_results import Gate, GateResults, GateVerdict
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
@@ -93,8 +93,12 @@ def _with_parts(scenarios: Sequence[ScenarioReport]) -> list[tuple[str, Scenario
     names = _names(scenarios)
     taken, found = set(names), []
     for name, scenario in zip(names, scenarios, strict=True):
-        found.append((name, scenario.summary))
-        for part, has_run in part_results(scenario.summary):
+        whole, parts = scenario.summary, part_results(scenario.summary)
+        if has_result_of_its_own(whole, parts):
+            found.append((name, whole))
+        else:
+            _stand_in(parts[0].summary, whole)
+        for part, has_run in parts:
             title = f"{name} / {part.title}"
             while title in taken:
                 title += " (part)"
@@ -103,6 +107,13 @@ def _with_parts(scenarios: Sequence[ScenarioReport]) -> list[tuple[str, Scenario
                 part.because = f"{DID_NOT_RUN}: {part.because}"
             found.append((title, part))
     return found
+
+
+def _stand_in(first_part: ScenarioSummary, whole: ScenarioSummary) -> None:
+    """Give a part what the case of its scenario would have shown."""
+    first_part.wall += whole.wall - sum(each.wall for each in whole.parts)
+    first_part.excuses = whole.excuses
+    first_part.earlier_attempts = whole.earlier_attempts
 
 
 def _case(plan: PlanReport, summary: ScenarioSummary, name: str) -> TestCase:

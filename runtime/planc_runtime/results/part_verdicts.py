@@ -6,6 +6,7 @@ exits, decides only the verdict of the whole scenario.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from planc_runtime.results.failure_text import failures_of
@@ -36,6 +37,12 @@ def judge_parts(summary: ScenarioSummary) -> None:
 
 def part_results(whole: ScenarioSummary) -> list[PartResult]:
     return [PartResult(_as_scenario(part, whole), bool(part.line)) for part in whole.parts]
+
+
+def has_result_of_its_own(whole: ScenarioSummary, parts: Sequence[PartResult]) -> bool:
+    """Return whether the results of the parts would leave out something of the scenario's."""
+    has_failure_outside = any(not each.part for each in failures_of(whole))
+    return has_failure_outside or whole.verdict not in (each.summary.verdict for each in parts)
 
 
 def _as_scenario(part: PartSummary, whole: ScenarioSummary) -> ScenarioSummary:

@@ -42,47 +42,48 @@ async def main(node):
     await (await asyncio.start_server(serve, node.ip, 8000)).serve_forever()
 """
 CASES = {
-    # The scenario's own lines, its parts, and the results of the scenario and of each part.
-    "healthy": ("", [GOOD, LOAD], "passed passed passed"),
-    "check": ("", [BAD, GOOD], "failed failed passed"),
-    "step": ("", [LOAD, ENDS, GOOD], "failed passed failed skipped"),
+    # The scenario's own lines, its parts, and the result of each part. The scenario's own result
+    # comes first, if no part has it.
+    "healthy": ("", [GOOD, LOAD], "passed passed"),
+    "check": ("", [BAD, GOOD], "failed passed"),
+    "step": ("", [LOAD, ENDS, GOOD], "passed failed skipped"),
     "set-up": (ENDS, [GOOD], "failed skipped"),
     "timeout": (
         "timeout 1s",
         [GOOD, "wait until not n1.running within 9s", GOOD],
-        "failed passed failed skipped",
+        "passed failed skipped",
     ),
     "abort": (
         "abort when n1.status.count > 0",
         [GOOD, f"{ADD}; wait 1s", GOOD],
-        "inconclusive passed inconclusive skipped",
+        "passed inconclusive skipped",
     ),
     "outer invariant": ("stays_zero", [ADD], "failed passed"),
-    "inner invariant": ("", ["stays_zero", ADD], "failed failed passed"),
+    "inner invariant": ("", ["stays_zero", ADD], "failed passed"),
     "exit": ("expect ready(dying)", ["wait 2s"], "failed passed"),
     "stress run": (
         "",
         ['run rare for 3s; expect no log line matches "overlap"', LOAD],
-        "failed failed passed",
+        "failed passed",
     ),
     "no evidence": (
         "",
         [f"for n in 1..n1.status.count {{ {GOOD} }}", GOOD],
-        "inconclusive inconclusive passed",
+        "inconclusive passed",
     ),
     "open leak check": (
         "",
         ["expect n1.status.count levels off", ENDS],
-        "failed inconclusive failed",
+        "inconclusive failed",
     ),
-    "known check": ("", [f'{BAD} xfail "bug"', GOOD], "xfailed xfailed passed"),
-    "known scenario": ('xfail "bug"', [BAD, GOOD], "xfailed xfailed passed"),
+    "known check": ("", [f'{BAD} xfail "bug"', GOOD], "xfailed passed"),
+    "known scenario": ('xfail "bug"', [BAD, GOOD], "xfailed passed"),
     "healed": (
         "after scenario { call kv.write(1, 2) on shaky }",
         [f"crash shaky; {ENDS}"],
-        "failed failed",
+        "failed",
     ),
-    "excluded": ("only on local", [GOOD], "skipped skipped"),
+    "excluded": ("only on local", [GOOD], "skipped"),
     "clean-up": (f"after scenario {{ {ENDS} }}", [LOAD], "error passed"),
 }
 
@@ -121,6 +122,20 @@ def test_each_part_is_reported(root: Path, command: tuple[str, ...]) -> None:
     assert [each.outcome for each in healed.clean_up] == ["done"]
     page = (root / "reports/parts/index.html").read_text()
     assert "did not run</span><span>&lt;2&gt;" in page
+
+
+@pytest.mark.parametrize("command", [("planc", "run"), ("pytest",)])
+def test_the_title_of_a_part_selects_its_scenario(tmp_path: Path, command: tuple[str, ...]) -> None:
+    scenarios = (
+        f'scenario "{title}" {{\n  steps "{part}" {{ {GOOD} }}\n}}\n'
+        for title, part in (("one", "a refund works"), ("two", "a login works"))
+    )
+    (Project(tmp_path).root / "plans/parts.plan").write_text(HEADER + "".join(scenarios))
+    assert launch.planc("compile", cwd=tmp_path).returncode == 0
+
+    done = launch.module(*command, "-k", "refund", cwd=tmp_path)
+
+    assert junit_results(tmp_path) == {"one": "passed"}, done.stdout + done.stderr
 
 
 def test_an_ejected_module_keeps_its_parts_and_its_clean_up(tmp_path: Path) -> None:

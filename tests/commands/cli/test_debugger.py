@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import pty
+import re
 import select
 import subprocess
 import sys
@@ -141,12 +142,18 @@ def test_quitting_the_debugger_ends_the_run(sit: Callable[..., Terminal]) -> Non
 
 
 def test_pdb_stops_where_an_expectation_failed(svc: Path, sit: Callable[..., Terminal]) -> None:
-    (svc / "plans/small.plan").write_text(PLAN.replace("WANTED", "2"))
+    plan = PLAN.replace("  expect", "  let found = { ids: [7, 8] }\n  expect")
+    later = "2\n  expect found.ids == [7, 8]"
+    (svc / "plans/small.plan").write_text(plan.replace("WANTED", later))
     (svc / "plans/svc.py").write_text(SERVICE.replace("breakpoint()", "pass"))
     terminal = sit("run", "--pdb")
     assert "small.plan:" in terminal.until("(Pdb) ")
     terminal.type("p type(s).__name__")
     assert "Interpreter" in terminal.until("(Pdb) ")
+    terminal.type("p len(found['ids']), found['ids'][0] + 1, found == {'ids': [7, 8]}")
+    assert "(2, 8, True)" in terminal.until("(Pdb) ")
+    terminal.type("list")
+    assert re.search(r"->\s+await s.expect", terminal.until("(Pdb) "))
     terminal.type("c")
     assert terminal.end() == 1, terminal.seen
     assert "1 failed" in terminal.seen

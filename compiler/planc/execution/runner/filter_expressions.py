@@ -15,7 +15,8 @@ def may_select(
 
     def matches(of_row: Sequence[str]) -> bool:
         marks = {*plan.tags, *scenario.tags, *of_row}
-        words = " ".join((scenario.title, scenario.test, plan.module.name, *marks)).lower()
+        titles = (scenario.title, *scenario.parts)
+        words = " ".join((*titles, scenario.test, plan.module.name, *marks)).lower()
         return _evaluate(tags, marks.__contains__) and _evaluate(
             names, lambda w: w.lower() in words
         )

@@ -21,6 +21,7 @@ def _tests(plan: CompiledPlan) -> list[IndexedTest]:
         {
             "name": each.test,
             "tags": list(each.tags),
+            "parts": list(each.parts),
             "fields": {
                 "plan": plan.key,
                 "plan_title": plan.title,

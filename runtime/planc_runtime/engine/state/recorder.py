@@ -15,6 +15,7 @@ from planc_runtime.backend_support.seat import Seat
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.debugger import inspect_frame
 from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
+from planc_runtime.engine.state.debugger_frame import with_plain_values
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.engine.state.notifier import Notifier
 from planc_runtime.engine.state.run_notes import Claim, RunNotes
@@ -334,7 +335,7 @@ class Recorder:
         inside = [
             frame for frame in stack if frame.f_code is self._config.declaration.body.__code__
         ]
-        target_frame = (inside or stack)[-1]
+        target_frame = with_plain_values((inside or stack)[-1])
         inspect_frame(target_frame, f"planc: {self.summary.because}; c goes on, q ends the run")
 
     def _debug_here(self, message: str) -> None:
@@ -345,4 +346,5 @@ class Recorder:
         ):
             frame = frame.f_back
         inside = frame.f_code is self._config.declaration.body.__code__
-        inspect_frame(frame if inside else here, f"planc: {message}; c goes on, q ends the run")
+        shown = with_plain_values(frame) if inside else here
+        inspect_frame(shown, f"planc: {message}; c goes on, q ends the run")
