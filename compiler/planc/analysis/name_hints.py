@@ -22,6 +22,7 @@ from planc_vocabulary.scenario_facts import VALUE_FIELD
 _WORDS_FOR_BODY = ("body", "data", "response", "result", "reply", "payload")
 _DECLARING_WORDS = "let|service|cluster|client|workload|fault|steps|mock|machine|schedule"
 _MAX_SEARCHED_FILES = 200
+_MAX_SEARCHED_CHARACTERS = 200_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +46,10 @@ def _of_record(name: n.Name, scope: Scope) -> Hint | None:
     owners = [word for word, e in visible if e.means == "word" and name.id in (e.fields or ())]
     # The plan's own parameters and ports come before the fields that every node has.
     owners.sort(key=lambda word: (word != "param", word != "port", word == "first"))
-    return write_instead(name.span, f"{owners[0]}.{name.id}") if owners else None
+    if not owners:
+        return None
+    field = f"{owners[0]}.{name.id}"
+    return Hint(f"write `{field}`, which is `{{{field}}}` in a string", (Edit(name.span, field),))
 
 
 def _of_response(name: n.Name, scope: Scope) -> Hint | None:
@@ -118,7 +122,8 @@ def _libraries(project: Project, path: str) -> Iterator[tuple[str, str]]:
     own = (each.relative_to(project.root).as_posix() for each in near if each.is_file())
     for each in dict.fromkeys((*reached, *own, *bundled)):
         try:
-            text = Path(bundled_libraries.locate(project.root, each)).read_text("utf-8")
+            with Path(bundled_libraries.locate(project.root, each)).open(encoding="utf-8") as file:
+                text = file.read(_MAX_SEARCHED_CHARACTERS)
         except (OSError, UnicodeError):
             continue
         if re.search(r"^library\b", text, re.MULTILINE):
