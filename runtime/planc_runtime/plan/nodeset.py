@@ -78,7 +78,7 @@ class Records(list[Any]):
 class TestedName(str):
     """The name of a field whose presence is tested. Only a real field counts as present.
 
-    So a record does not stand in for its missing field `value`, and an empty list in the place of
+    So a record does not replace its missing field `value`, and an empty list in the place of
     a record does not seem to have every field.
     """
 

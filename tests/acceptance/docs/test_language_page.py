@@ -14,7 +14,7 @@ from planc_grammar.core import CORE, EXTENSIONS, extension_of
 from support.core_keywords import keywords_in, keywords_in_fragment
 
 PAGE = (Path(__file__).parents[3] / "docs/language.md").read_text("utf-8")
-SMALL_PLAN, *PARTS = (each.removeprefix("plan\n") for each in PAGE.split("```")[1::2])
+SMALL_PLAN, *PARTS, API_PLAN = (each.removeprefix("plan\n") for each in PAGE.split("```")[1::2])
 PLAN = "\n".join(PARTS)
 CORE_PART, _, EXTENSIONS_PART = PAGE.partition("## Extensions")
 LINES = [
@@ -83,6 +83,8 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     (tmp_path / "planc.yaml").touch()
     (tmp_path / "server.py").write_text(SERVER.format(folder=str(tmp_path / "shared")))
     (tmp_path / "plans/page.plan").write_text(PLAN)
+    (tmp_path / "plans/api.plan").write_text(API_PLAN)
+    (tmp_path / "shop.py").write_text(Path(__file__).with_name("language_page_shop.py").read_text())
     (tmp_path / "plans/small.plan").write_text(SMALL_PLAN)
     monkeypatch.chdir(tmp_path)
     return tmp_path
@@ -142,4 +144,4 @@ def test_the_plan_passes(project: Path, capfd: pytest.CaptureFixture[str]) -> No
     status = main(["run", "--on", "local"])
 
     out = capfd.readouterr().out
-    assert (status, "3 passed" in out) == (0, True), out
+    assert (status, "8 passed" in out) == (0, True), out

@@ -338,7 +338,7 @@ class Canonicalizer:
 
 
 def _tests_presence(part: m.Operator) -> bool:
-    """Return whether an operator asks for a real field, for which a result does not stand in."""
+    """Return whether an operator asks for a real field, so that `r.value` is never `r`."""
     return part.op in ("or_none", "or_else") or any(each.type == "none" for each in part.operands)
 
 
