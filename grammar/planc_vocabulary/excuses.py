@@ -9,6 +9,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from planc_vocabulary.phrases import plural
+
 
 @dataclass(frozen=True, slots=True)
 class Excused:
@@ -37,8 +39,8 @@ class ExcuseRule:
 
     def used(self, count: int, **details: object) -> Excused:
         """Return the record of a use. `details` fill the other fields of its line."""
-        counted = f"{count:,} {self.noun}{'s' * (count != 1)}"
-        return Excused(self.name, count, self.line.format(count=counted, **details))
+        text = self.line.format(count=plural(count, self.noun), **details)
+        return Excused(self.name, count, text)
 
 
 # --- measures ---
@@ -55,7 +57,7 @@ DECLINED_REQUEST = ExcuseRule(
     "declined request",
     "A conflict, a `fails when` or a redirect counts as served. The application has worked, and "
     "has said no.",
-    "`expect goodput`",
+    "a limit on the rate of successes",
     "request",
     "{count} that the application declined or redirected counted as served",
 )
@@ -112,7 +114,7 @@ DECLINED_FLOW = ExcuseRule(
     "declined flow",
     "A flow may stop before an `expect` because the application declined a request, as with a "
     "conflict or an absent key.",
-    "`expect goodput`",
+    "a limit on the rate of successes",
     "flow",
     "{count} stopped early at a request that the application declined",
 )

@@ -125,9 +125,9 @@ RUNS = {
     f"{CRASH}; {LOOSE}; {GOOD}; expect error rate during faults == 0%": "failed",
     f"{CRASH}; {LOOSE}; {GOOD}; expect recovery after each fault < 2s": "passed",
     f"{CRASH}; {LOOSE}; {SICKEN}; {CRASH}; expect error rate before faults == 0%": "failed",
-    f'repeat 3 times {{ {GOOD}; expect increase of metric "work_total" of n1 < 20 }}': "passed",
+    f'repeat 3 times {{ {GOOD}; expect increase of metric "work_total" of n1 == 20 }}': "passed",
     f"repeat 3 times {{ {GOOD}; {LOOSE} }}; "
-    'expect increase of metric "work_total" of n1 < 20': "failed",
+    'expect increase of metric "work_total" of n1 < 60': "failed",
 }
 LOWEST = "expect min(nodes(c).status.count) == 0"
 WARNS = {

@@ -41,8 +41,8 @@ class Site(Service):
         return Status(500) if self.requests % 2 else 1
 
     async def on_submit(self, key):
-        drops = self.has("drops_jobs") or self.after_restart("drops_jobs_later")
-        if not (drops and len(self.jobs) % 4 == 1):
+        drops = self.has("drops_jobs") and len(self.jobs) % 4 == 1
+        if not (drops or (self.after_restart("drops_one_later") and len(self.jobs) == 35)):
             self.record(key)
         self.jobs[key] = time.monotonic()
 
@@ -148,7 +148,7 @@ CASES = {
     "a missed `until`": (RUN, "job", "drops_jobs", "failed", set()),
     "a missed `repeat until`": (RUN, "loop", "drops_jobs", "failed", set()),
     "a miss before a fault": (CRASH, "job", "drops_jobs", "failed", set()),
-    "a miss after the recovery": (CRASH, "job", "drops_jobs_later", "inconclusive", set()),
+    "a miss after the recovery": (CRASH, "job", "drops_one_later", "inconclusive", set()),
     "a miss under a fault": (
         "run traffic for 5s { at 1s crash n1 for 1s }", "job", "", "passed", {"flow under a fault"}
     ),

@@ -167,7 +167,7 @@ def _across_restarts(
     measured: Measurement, stat: str, nodes: Mapping[str, ScrapedMetric], spans: Intervals
 ) -> Measurement:
     """Add to the measurement of a counter what its restarts leave unknown."""
-    bounds, unread = {}, []
+    bounds, unread = {}, list[float]()
     for node, value in measured.each.items():
         scraped = nodes[node]
         steps = (at for start, end in spans.spans for at, _ in scraped.steps(start, end))
