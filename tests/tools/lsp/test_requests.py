@@ -163,3 +163,14 @@ async def test_a_bundled_library_is_completed_and_opened(editor: Editor) -> None
         lsp.DefinitionParams(file.id, file.at("client  kv", 8))
     )
     assert [each.uri.endswith("/planc_libraries/etcd.plan") for each in found] == [True]
+
+
+async def test_the_fields_of_a_node_are_completed_however_it_is_named(editor: Editor) -> None:
+    clusters = "cluster edge {\n  nodes 1 of store_node as gateway\n}\n"
+    owners = ["store.n1.", "edge.gateway.", "not gateway.", "reply.json."]
+    lines = "".join(f"  expect {each}running\n" for each in owners)
+    file = editor.open(PLAN.replace("  expect reply", f"{lines}  expect reply") + clusters)
+
+    offered = [await file.labels(each, len(each)) for each in owners]
+
+    assert ["running" in each for each in offered] == [True, True, True, False]

@@ -1,9 +1,10 @@
-"""Packaging of the VS Code extension."""
+"""The VS Code extension: its package, and the planc that it starts."""
 
 from __future__ import annotations
 
 import shutil
 import subprocess
+import sys
 import zipfile
 from pathlib import Path
 
@@ -13,6 +14,31 @@ pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
 FOLDER = Path(__file__).parents[3] / "grammar" / "editors" / "vscode"
 INSTALLED = (FOLDER / "node_modules" / "@vscode" / "vsce").is_dir()
+
+
+WITHOUT_THE_EXTRA = f"""#!{sys.executable}
+import sys
+from planc.cli.main import main
+sys.modules["pygls"] = None
+sys.exit(main(sys.argv[1:]))
+"""
+
+
+@pytest.mark.skipif(shutil.which("node") is None, reason="needs Node.js")
+def test_a_trusted_workspace_gives_its_planc_and_the_command_for_the_extra(tmp_path: Path) -> None:
+    planc = tmp_path / ".venv/bin/planc"
+    planc.parent.mkdir(parents=True)
+    planc.write_text(WITHOUT_THE_EXTRA)
+    planc.chmod(0o755)
+    script = Path(__file__).parents[1] / "editors/start_extension.js"
+    command = [shutil.which("node"), script, FOLDER / "extension.js", tmp_path]
+
+    done = subprocess.run(command, env={"PATH": "/nowhere"}, capture_output=True, text=True)
+
+    untrusted, not_found, trusted, advice = done.stdout.splitlines()
+    assert (untrusted, trusted) == ("started planc", f"started {planc}")
+    assert "planc was not found: trust the workspace" in not_found
+    assert advice.endswith(f"{sys.executable} -m pip install 'planc[lsp]'")
 
 
 @pytest.mark.nightly

@@ -103,12 +103,16 @@ def _defining(name: str) -> tuple[list[Section], list[Section]]:
 
 
 def _section_of_rule(word: str) -> list[Section]:
-    """Return the section of the grammar's rule whose example has a keyword, such as `within`."""
-    if not entries_of(word):
+    """Return the section of the grammar's rule whose example has a keyword, such as `within`.
+
+    It can also be a phrase that begins with one, such as `wait until`.
+    """
+    own = entries_of(word.partition(" ")[0])
+    if not own:
         return []
     is_used = re.compile(rf"(?<![\w.-]){re.escape(word)}(?![\w-])").search
     others = (entry for page in read_pages() for entry in page.entries)
-    for entry in (*entries_of(word), *others):
+    for entry in (*own, *others):
         if any(is_used(_STRING.sub("", line)) for line in entry.example):
             in_manual = (each for each in sections_named(entry.title) if _is_from_grammar(each))
             return [next(in_manual, Section("reference/", 2, entry.title, render_entry(entry)))]

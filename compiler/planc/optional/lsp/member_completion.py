@@ -27,7 +27,22 @@ def fields_of(
     project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
 ) -> Iterator[NameInfo]:
     """Yield the members that can follow the dot at the cursor."""
-    tokens = cursor.statement[:-1]
+    return _members(project, document, positioned, cursor, cursor.statement[:-1])
+
+
+def _members(
+    project: Project,
+    document: Document,
+    positioned: PositionedChunk,
+    cursor: Cursor,
+    tokens: list[Token],
+) -> Iterator[NameInfo]:
+    """Yield the members of the expression with which the tokens end."""
+    if len(tokens) > 2 and tokens[-2].kind == "DOT" and not _is_call(tokens):
+        of_owner = _members(project, document, positioned, cursor, tokens[:-2])
+        if (tokens[-1].text, "node") in ((name, kind) for name, kind, _ in of_owner):
+            yield from _fields(NODE_FIELDS, "a node")
+        return
     name = _name_before(tokens)
     if name is None:
         yield from _fields(NODE_FIELDS, "a node")
@@ -66,8 +81,6 @@ def _name_before(tokens: list[Token]) -> str | None:
             if depth == 0:
                 return tokens[index - 1].text
         return None
-    if len(tokens) > 1 and tokens[-2].kind == "DOT":
-        return ""
     return tokens[-1].text if tokens and tokens[-1].text.isidentifier() else None
 
 
@@ -122,13 +135,20 @@ def _declared_members(project: Project, document: Document, name: str) -> Iterat
         yield from _cluster_members(node)
     elif any(lone == name for lone, _, _ in project.lone_services(document)):
         yield "n1", "node", f"node of {name}"
+        yield from _fields(NODE_FIELDS, "its node")
     elif isinstance(node, n.Mock):
         yield from _fields(MOCK_FIELDS, "a mock")
-    elif _may_be_nodes(node, name):
+    elif _may_be_nodes(node, name) or name in _declared_nodes(project, document):
         yield from _fields(NODE_FIELDS, "a node")
+
+
+def _declared_nodes(project: Project, document: Document) -> Iterator[str]:
+    for _, _, site in project.declared(document):
+        if isinstance(site.declaration.node, n.Cluster):
+            yield from node_names(site.declaration.node)
 
 
 def _may_be_nodes(node: n.Node | None, name: str) -> bool:
     if node is None:
-        return bool(name) and name[-1].isdigit()
+        return name[-1].isdigit()
     return isinstance(node, n.Let) and isinstance(node.value, _NODE_SETS | n.Call)

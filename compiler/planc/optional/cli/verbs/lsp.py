@@ -23,7 +23,7 @@ def main(arguments: Sequence[str]) -> int:
     try:
         from planc.optional.lsp.stdio_server import serve
     except ModuleNotFoundError as error:
-        if error.name not in ("pygls", "lsprotocol"):
+        if (error.name or "").partition(".")[0] not in ("pygls", "lsprotocol"):
             raise
         raise UsageError(
             "the language server needs pygls", f"install it: {install_extra('lsp')}"
