@@ -42,9 +42,9 @@ _NOT_SEEN_AGAIN = (
 )
 _USED_UP = "the scenario was repeated, because its load ends in the same refusals without faults"
 _NOT_USED_UP = Routine(
-    "a control run of the declared load without faults did not end in these refusals"
+    "a comparison run of the declared load without faults did not end in these refusals"
 )
-_NO_CONTROL = "no control run could check whether the load alone ends in these refusals"
+_NO_COMPARISON = "no comparison run could check whether the load alone ends in these refusals"
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,12 +110,12 @@ class RepeatedRuns:
         # A mutation or a held cluster needs this very run, and a running system keeps its damage.
         is_exact = options.control is not None or options.survey or options.hold_fd is not None
         if is_exact or any(each.notes.is_running_system for each in runs):
-            summary.remarks.append(_NO_CONTROL)
+            summary.remarks.append(_NO_COMPARISON)
         else:
-            control, wanted = self._control(loads), {each.refusal for each in loads}
-            remark = _NOT_USED_UP if control.has_verdict else _NO_CONTROL
-            _supersede(control.summary, summary, remark)
-            if wanted <= control.notes.confirmed:
+            comparison, wanted = self._comparison(loads), {each.refusal for each in loads}
+            remark = _NOT_USED_UP if comparison.has_verdict else _NO_COMPARISON
+            _supersede(comparison.summary, summary, remark)
+            if wanted <= comparison.notes.confirmed:
                 return wanted
         with writing(folder):
             summary.write(folder)
@@ -126,14 +126,14 @@ class RepeatedRuns:
         with writing(self.config.folder):
             summary.write(self.config.folder)
 
-    def _control(self, loads: Sequence[RefusedLoad]) -> FinishedRun:
+    def _comparison(self, loads: Sequence[RefusedLoad]) -> FinishedRun:
         """Run the scenario without faults. Nobody sees its checks, which may rely on them."""
         folder, options = self.config.folder, self.config.options
         quiet = replace(options, progress=None, debug=False, stop_at=None, coverage=False)
-        self.config.show_phase(Phase.CHECK, "a control run without faults")
+        self.config.show_phase(Phase.CHECK, "a comparison run without faults")
         set_aside(folder, _EARLIER, alias_of(folder, options))
         try:
-            return self._run(replace(self.config, options=quiet, control_of=tuple(loads)))
+            return self._run(replace(self.config, options=quiet, comparison_of=tuple(loads)))
         finally:
             exchange(folder, _EARLIER, alias_of(folder, options), replacing=None)
 

@@ -96,10 +96,10 @@ class ScenarioConfig:
     """True if the stress run has failed the scenario, whatever this run shows."""
     earlier_outages: frozenset[tuple[str, str]] = frozenset()
     """The workloads and operations by which the stress run fails, unless this run exempts them."""
-    control_of: tuple[RefusedLoad, ...] = ()
+    comparison_of: tuple[RefusedLoad, ...] = ()
     """The refusals of a failed run. With any, this run omits the faults, and looks for them."""
     usual_refusals: frozenset[Refusal] = frozenset()
-    """The refusals in which a control run has ended too."""
+    """The refusals in which a comparison run has ended too."""
     fallback: TriggerFallback | None = field(default=None, kw_only=True, compare=False)
 
     @property

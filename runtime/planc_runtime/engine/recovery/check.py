@@ -42,19 +42,19 @@ class Recovery:
 
     async def check_before_heal(self, *, completed: bool) -> None:
         """Judge what the last heal would hide. `completed` is False after an error."""
-        if self.config.control_of:
-            # A step of a control run fails if it relies on a fault.
+        if self.config.comparison_of:
+            # A step of a comparison run fails if it relies on a fault.
             if completed or self.recorder.notes.ending is Ending.FAILED_STEP:
                 await self._confirm_refusals()
         elif completed and not self.recorder.has_ended_early and (found := self._minorities()):
             await found.check_before_heal()
 
     async def _confirm_refusals(self) -> None:
-        from planc_runtime.engine.recovery.control_run import ControlRun
+        from planc_runtime.engine.recovery.comparison_run import ComparisonRun
 
         errors = self.lasting_errors
-        control = ControlRun(errors.oplog.history, self.phases.workloads, errors.probes)
-        self.recorder.notes.confirmed = await control.confirmed(self.config.control_of)
+        comparison = ComparisonRun(errors.oplog.history, self.phases.workloads, errors.probes)
+        self.recorder.notes.confirmed = await comparison.confirmed(self.config.comparison_of)
 
     def _minorities(self) -> Minorities | None:
         """Return the check if a run can have one. Rounds and trials have been judged one by one."""
@@ -71,7 +71,7 @@ class Recovery:
 
         Return a reason for each restarted node that nothing has tested.
         """
-        if self.config.control_of:
+        if self.config.comparison_of:
             return []
         # A run that explores failure points has been judged after each trial.
         if self.config.options.points is None:

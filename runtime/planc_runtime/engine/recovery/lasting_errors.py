@@ -290,7 +290,7 @@ class LastingErrors:
         return self._unless_starved(failure, since) if outage.answer is Answer.SILENCE else failure
 
     def note_refusals(self, failure: Verdict, outages: Sequence[Outage]) -> None:
-        """Leave it to a control run whether the load alone causes some refusals."""
+        """Leave it to a comparison run whether the load alone causes some refusals."""
         for each in outages:
             requests, probes = self.requests_like(each.suspect), each.suspect.served_probes
             has_worked = any(is_served(each.suspect.workload, o) for o in requests)

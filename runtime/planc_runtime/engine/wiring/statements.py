@@ -199,8 +199,8 @@ def _injectors(
     upgrader: Upgrader,
 ) -> Callable[..., FaultInjector]:
     injector = FaultInjector
-    if run.config.control_of:
-        from planc_runtime.engine.recovery.control_run import FaultlessInjector
+    if run.config.comparison_of:
+        from planc_runtime.engine.recovery.comparison_run import FaultlessInjector
 
         injector = FaultlessInjector
     return partial(

@@ -40,7 +40,7 @@ class FaultlessInjector(FaultInjector):
 
 
 @dataclass(frozen=True, slots=True)
-class ControlRun:
+class ComparisonRun:
     history: History
     workloads: Sequence[Workload]
     probes: Probes
