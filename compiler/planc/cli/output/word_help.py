@@ -107,7 +107,8 @@ def _section_of_rule(word: str) -> list[Section]:
 
     It can also be a phrase that begins with one, such as `wait until`.
     """
-    own = entries_of(word.partition(" ")[0])
+    # The steps of a flow reuse the keywords of statements, and come first in the grammar.
+    own = sorted(entries_of(word.partition(" ")[0]), key=lambda entry: entry.place != "statement")
     if not own:
         return []
     is_used = re.compile(rf"(?<![\w.-]){re.escape(word)}(?![\w-])").search
