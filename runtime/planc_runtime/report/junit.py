@@ -97,7 +97,7 @@ def _with_parts(scenarios: Sequence[ScenarioReport]) -> list[tuple[str, Scenario
         if has_result_of_its_own(whole, parts):
             found.append((name, whole))
         else:
-            _stand_in(parts[0].summary, whole)
+            _represent_scenario(parts[0].summary, whole)
         for part, has_run in parts:
             title = f"{name} / {part.title}"
             while title in taken:
@@ -109,7 +109,7 @@ def _with_parts(scenarios: Sequence[ScenarioReport]) -> list[tuple[str, Scenario
     return found
 
 
-def _stand_in(first_part: ScenarioSummary, whole: ScenarioSummary) -> None:
+def _represent_scenario(first_part: ScenarioSummary, whole: ScenarioSummary) -> None:
     """Give a part what the case of its scenario would have shown."""
     first_part.wall += whole.wall - sum(each.wall for each in whole.parts)
     first_part.excuses = whole.excuses

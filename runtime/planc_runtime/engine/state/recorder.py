@@ -9,13 +9,12 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import PurePosixPath
+from types import FrameType
 from typing import Any
 
 from planc_runtime.backend_support.seat import Seat
 from planc_runtime.backends.catalog import traits_of
-from planc_runtime.debugger import inspect_frame
 from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
-from planc_runtime.engine.state.debugger_frame import with_plain_values
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.engine.state.notifier import Notifier
 from planc_runtime.engine.state.run_notes import Claim, RunNotes
@@ -335,8 +334,7 @@ class Recorder:
         inside = [
             frame for frame in stack if frame.f_code is self._config.declaration.body.__code__
         ]
-        target_frame = with_plain_values((inside or stack)[-1])
-        inspect_frame(target_frame, f"planc: {self.summary.because}; c goes on, q ends the run")
+        _open_debugger((inside or stack)[-1], self.summary.because)
 
     def _debug_here(self, message: str) -> None:
         """Open a debugger in the scenario body, or here if the body has already returned."""
@@ -346,5 +344,12 @@ class Recorder:
         ):
             frame = frame.f_back
         inside = frame.f_code is self._config.declaration.body.__code__
-        shown = with_plain_values(frame) if inside else here
-        inspect_frame(shown, f"planc: {message}; c goes on, q ends the run")
+        _open_debugger(frame if inside else here, message)
+
+
+def _open_debugger(frame: FrameType, message: str) -> None:
+    # Imported late, because few runs have a debugger.
+    from planc_runtime.debugger import inspect_frame
+    from planc_runtime.engine.state.debugger_frame import with_plain_values
+
+    inspect_frame(with_plain_values(frame), f"planc: {message}; c goes on, q ends the run")
