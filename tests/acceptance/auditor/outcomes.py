@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import operator
+import re
 from collections.abc import Collection
 from dataclasses import dataclass
 from itertools import dropwhile
@@ -55,7 +56,7 @@ class Pass:
 
     @property
     def text(self):
-        return " ".join(self.result["text"].split())
+        return re.sub(r"^at \S+ (?=eventually )", "", " ".join(self.result["text"].split()))
 
     @property
     def excuses(self):
