@@ -19,7 +19,7 @@ _INSERTIONS = {"add", "append", "enqueue"}
 def history_property(passed, load, name, window):
     if name not in _PROPERTIES:
         raise CannotAudit(f"there is no rule for `{name}`")
-    operations = [each for each in _operations(passed) if not each.extra.get("off_route")]
+    operations = _operations(passed)
     if load:
         keys = {each.key for each in operations if each.workload == load}
         operations = [e for e in operations if e.workload in (load, "") and e.key in keys]
@@ -31,11 +31,12 @@ def history_property(passed, load, name, window):
 
 def _operations(passed):
     """Return every request up to the next step, whichever check has sent it."""
-    until = passed.next_step
+    until, covers_all_nodes = passed.next_step, "every-replica" in passed.record.summary["tags"]
     return [
         each
         for each in passed.record.history
         if each.invoked < until and not each.extra.get("internal")
+        if covers_all_nodes or not each.extra.get("off_route")
     ]
 
 

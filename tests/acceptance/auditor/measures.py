@@ -56,8 +56,7 @@ def is_served(operation, excuses=SERVING_EXCUSES):
         case "rejected" | "redirected":
             return "declined request" in excuses
         case "not_found":
-            # Only a request that names something can find it absent.
-            return "absent key" in excuses and bool(operation.arguments)
+            return "absent key" in excuses and operation.names_something
     return operation.reply_class in ("ok", "accepted", "not_modified", "absent")
 
 

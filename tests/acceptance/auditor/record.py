@@ -11,6 +11,7 @@ from pathlib import Path
 from .plan_text import PlanText
 
 _SUBSCRIBER_KINDS = {"connect", "delivery", "end"}
+_STORING_VERBS = {"write", "add", "append", "increment", "decrement"}
 _SYNONYMS = {
     "read": "get final_read",
     "write": "put set",
@@ -34,8 +35,14 @@ class Operation:
         self.workload, self.node = fields["workload"], fields["node"]
         self.cluster, self.extra = fields.get("cluster"), fields.get("extra", {})
         self.kind = self.extra.get("kind")
+        if self.extra.get("repeated"):
+            # A service may acknowledge a change that it has seen before without applying it again.
+            self.is_ok = self.is_failed = False
         verb, _, roles = fields.get("means", self.name).removesuffix(")").partition("(")
         self.verb = _VERBS.get(verb, verb)
+        is_indirect = self.kind == "flow" or self.verb in ("dequeue", "pop")
+        self.names_something = bool(self.arguments) or is_indirect
+        """Only such a request can find something absent."""
         self._roles = roles.split(", ") if "means" in fields else None
 
     def __str__(self):
@@ -106,7 +113,12 @@ class Record:
 
     @cached_property
     def history(self):
-        return [Operation(each) for each in self._lines("history.jsonl")]
+        operations = [Operation(each) for each in self._lines("history.jsonl")]
+        # A client that stores data without a key has one object, which its reads need not name.
+        if any(each.verb in _STORING_VERBS and each.key[1] is None for each in operations):
+            for each in operations:
+                each.names_something |= each.verb in ("read", "delete")
+        return operations
 
     @cached_property
     def events(self):

@@ -13,7 +13,7 @@ from .__main__ import main
 
 LISTS = (
     "expectations faults exits reasons not_executed not_reached idle_faults remarks statements "
-    "parts"
+    "parts tags"
 )
 
 
@@ -55,6 +55,7 @@ def store(folder, text="expect true", history=(), events=(), plan="", at=10, res
         "source": "plans/a.plan",
         "params": {},
         "control": None,
+        "simulator": None,
         "run": None,
         "nodes": [{"name": f"n{n}", "service": "app", "log": "node.log"} for n in (1, 2, 3)],
         "expectations": [{"run": None, "data": {}} | passed],
@@ -163,6 +164,11 @@ CASES = {
     "a stale final read of the next line": (
         {"text": "expect history is linearizable", "history": [*TWO_WRITES, STALE], "at": 5},
         {"events": [event("workload", 6, phase="start")]},
+    ),
+    "a stale read at a node that the client avoids": (
+        {"text": "expect no acknowledged write is lost", "tags": ["every-replica"]}
+        | {"history": [*TWO_WRITES, FRESH, STALE | {"extra": {"off_route": True}}]},
+        {"tags": []},
     ),
     "a read of a failed write": (
         {"text": "expect history is linearizable"}

@@ -11,6 +11,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
+from tests.acceptance.auditor import require_no_contradiction
+
 from planc.cli.main import main
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
@@ -47,7 +49,10 @@ def run_plan(
     files: Mapping[str, str] | None = None,
     control: str | None = None,
 ) -> Run:
-    """Run the only scenario of a plan. The project folder is created, and can be used again."""
+    """Run the only scenario of a plan, and audit its passes.
+
+    The project folder is created, and can be used again.
+    """
     if not (project / "plans").exists():
         shutil.copytree(SERVICES, project / "plans")
         (project / "planc.yaml").write_text("plans: plans\n")
@@ -65,5 +70,6 @@ def run_plan(
         (name,) = (name for name in names if name.startswith("test_"))
         options = Options(backend=backend, seed=seed, reports=project / "reports", control=control)
         summary, folder = run_scenario(names[name].planc_scenario, {}, options, Test(name))
+    require_no_contradiction(folder)
     logs = (folder / node.log for node in summary.nodes)
     return Run(summary, any(EXPOSED in log.read_text() for log in logs if log.is_file()))

@@ -139,7 +139,7 @@ def test_the_verdict_and_its_reason(project, behaviour, body, verdict, words):
     summary = summary_of(project, behaviour, body)
 
     lines = [line for each in summary.expectations for line in (each.measured, *each.evidence)]
-    reason = "\n".join([summary.because, *lines, *summary.remarks])
+    reason = "\n".join([summary.because, *lines, *summary.caveats, *summary.remarks])
     assert summary.verdict == verdict, reason
     assert re.search(words, reason), reason
 

@@ -10,6 +10,7 @@ import re
 from pathlib import Path
 
 import pytest
+from tests.acceptance.auditor import require_no_contradiction
 
 from planc_runtime.checkers import HISTORY_CHECKS
 from support import launch
@@ -34,6 +35,7 @@ def run(reports: Path, *what: str, on: str = "sim") -> dict[str, str]:
     )
     found = [json.loads(path.read_text()) for path in reports.glob("**/scenarios/*/summary.json")]
     assert found, done.stdout + done.stderr
+    require_no_contradiction(reports)
     return {each["title"]: each["verdict"] + each["because"] for each in found}
 
 

@@ -8,6 +8,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
+from tests.acceptance.auditor import require_no_contradiction
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
 
@@ -44,6 +45,7 @@ def test_it_measures_coverage_runs_etcd_and_shows_a_lost_write(tmp_path: Path) -
     summaries = (tmp_path / each / "summary.json" for each in ("", "etcd-run", "bug-run"))
     counts = [json.loads(each.read_bytes())["counts"] for each in summaries]
     assert counts == [{"passed": 2}, {"passed": 1}, {"failed": 1}], done.stdout
+    require_no_contradiction(tmp_path)
     coverage = ElementTree.parse(tmp_path / "_coverage/coverage.xml").getroot()
     assert float(coverage.attrib["line-rate"]) > 0.5
     story = done.stdout.partition("3 of 3")[2]

@@ -6,6 +6,7 @@ import json
 from pathlib import Path
 
 import pytest
+from tests.acceptance.auditor import require_no_contradiction
 
 from support import launch
 
@@ -29,6 +30,7 @@ def run(reports: Path, status: int, *options: str) -> list[tuple[str, str]]:
         cwd=ROOT,
     )
     assert done.returncode == status, done.stdout + done.stderr
+    require_no_contradiction(reports)
     found = (json.loads(path.read_text()) for path in reports.glob("**/scenarios/*/summary.json"))
     return [(each["verdict"], each["because"]) for each in found]
 

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from tests.acceptance.auditor import require_no_contradiction
 
 from support import launch
 from support.docker import require_engine
@@ -133,5 +134,6 @@ def run(plan: str, scenario: str, reports: Path, *more: str, on: str = "local") 
     assert len(found) == 1, done.stdout + done.stderr
     if found[0]["verdict"] == "skipped":
         pytest.skip(found[0]["because"])
+    require_no_contradiction(reports)
     summary: dict[str, Any] = found[0]
     return summary

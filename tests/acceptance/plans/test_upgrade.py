@@ -6,6 +6,7 @@ import shutil
 from pathlib import Path
 
 import pytest
+from tests.acceptance.auditor import require_no_contradiction
 
 from support.running import ran
 
@@ -24,3 +25,4 @@ def test_the_example(
     summaries = ran(tmp_path, (SUITE / "rolling.plan").read_text(), plant=bug)
 
     assert [each.verdict for each in summaries] == [verdict] * 2
+    require_no_contradiction(tmp_path / "reports")
