@@ -15,6 +15,8 @@ _HEAD, _TAIL = 4000, 12_000
 _COLOR = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 _PROSE_OR_NUMBER = re.compile(r"[A-Za-z][a-z]{0,14}[.:]?|\d+")
 """What follows such a name in "invalid token: expired", or as a fencing token."""
+_OPERATION = re.compile(r"[a-z]\w{0,30}\.[a-z_]{1,30}")
+"""What follows such a name in "no token: session.enter failed". Other lines must keep it."""
 _WORD_WITH_DIGIT = re.compile(r"(?<![\w-])[A-Za-z_-]*+\d[\w-]*+")
 
 
@@ -47,7 +49,8 @@ def _without_credentials(text: str, is_request: bool) -> str:
         is_prose = not is_request and "//" not in name and _PROSE_OR_NUMBER.fullmatch(value)
         if is_count or is_prose:
             return match[0]
-        if value.strip("*") and is_credential(name, value):
+        is_operation = name.endswith(": ") and _OPERATION.fullmatch(value)
+        if value.strip("*") and is_credential(name, value) and not is_operation:
             SECRETS.add_quoted(value)
         return f"{name}***"
 
