@@ -19,6 +19,7 @@ from planc.diagnostics import Severity
 from planc.model.expressions import ITEM_FUNCTIONS
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc.syntax.traversal import written_name
 from planc.vocabulary import FUNCTIONS
 from planc.vocabulary.functions import COOKIE, SCHEMA_FILE, FunctionDefinition
 
@@ -54,6 +55,11 @@ class FunctionResolver:
             self.unknown(node, scope)
             return self.resolver.placeholder(node.span)
         if not self.arity(node, word):
+            return self.resolver.placeholder(node.span)
+        mock = written_name(node.arguments[0]) if name == "url" else ""
+        if mock and not scope.find(mock) and scope.file.exactly(mock, "mock"):
+            hint, message = write_instead(node.span, f"{mock}.url"), "a mock's URL is a field"
+            self.problems.report("wrong-type", node.span, message, help=hint.help, fix=hint.fix)
             return self.resolver.placeholder(node.span)
         if name == SCHEMA_FILE:
             return schema_file(self.resolver, node)

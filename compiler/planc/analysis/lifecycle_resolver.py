@@ -63,6 +63,11 @@ def _dependency(
     symbol = names.symbol(line.cluster, scope, "cluster")
     if symbol is None:
         return None
+    if symbol.kind == "mock":
+        help = f"remove it; a mock starts before the nodes that are given `{symbol.name}.url`"
+        message = f"`{symbol.name}` is a mock, not a cluster"
+        body.problems.report("wrong-kind", line.cluster.span, message, help=help)
+        return None
     if symbol.busy and symbol.kind == "cluster":
         body.problems.report(
             "dependency-cycle",

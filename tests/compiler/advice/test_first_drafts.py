@@ -77,6 +77,7 @@ scenario: steps "a" { let t = 1 }; steps "b" { call shop.drop(t) } => let t = no
 service: env TTL = "{lifetime}" => env TTL = "{param.lifetime}"
 service: env PORT = "{http}" => env PORT = "{port.http}"
 service: env URL = billing.url => env URL = "{billing.url}"
+service: env URL = "{url(billing)}" => env URL = "{billing.url}"
 service: env WORKERS = 3 => env WORKERS = "3"
 cluster: depends on postgres_nodes => use "planc/postgres"
 client: headers { A: "b", "X-Y": "z" } => header A "b"; header "X-Y" "z"
@@ -102,6 +103,7 @@ scenario: call show(1) => `call CLIENT.show(...)`
 workload: mix show("noisy") 100% => `noisy() flow {
 flow: expect call show(v) has v == 1 => use one of its fields
 scenario: mock billing { GET "/" -> 500 } => a route for each behaviour
+cluster: depends on billing => remove it
 client: headers {; A: "b"; } => `header Authorization
 """
 

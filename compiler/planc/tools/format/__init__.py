@@ -31,7 +31,8 @@ def format_file(source: SourceFile) -> str:
     tree, errors = parse(source, lexer)
     if errors:
         raise NotFormatted(errors)
-    layout = ChunkLayout(source.text, lexer.tokens, tree.declarations, lexer.comments)
+    items = tuple(filter(None, (tree.header, *tree.declarations)))
+    layout = ChunkLayout(source.text, lexer.tokens, items, lexer.comments)
     return "".join(join_chunks([layout]))
 
 
