@@ -44,7 +44,7 @@ def changed_cluster(
                 "bad-extension",
                 line.span,
                 f"without `nodes`, a scenario can only `set` the parameters of `{name}`",
-                help="add the cluster's `nodes` lines, which declares it anew",
+                help="add the cluster's `nodes` lines, which makes it a cluster of its own",
             )
     values = dict(base.settings) | dict(settings(body, scope, base.members, is_complete=True))
     return base.changed(

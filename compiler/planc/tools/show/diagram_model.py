@@ -77,7 +77,8 @@ class Diagrams:
 
 def build_diagrams(plan: m.Plan, source_text: SourceText) -> Diagrams:
     """Build the diagrams of a plan, in source order."""
-    own = [each for scenario in plan.scenarios for each in scenario.own_clusters]
+    # A cluster with changed parameters has the nodes of the plan's, which is drawn anyway.
+    own = [e for scenario in plan.scenarios for e in scenario.own_clusters if e.original is None]
     shared = [
         each
         for each in plan.declarations

@@ -93,6 +93,15 @@ class _PlanDescriber(StatementDescriber):
                 description.append(f"- *{name}*{parameter_clause}: {self.block(each.body)}")
         return description
 
+    def changed_parameters(self, cluster: m.Cluster, original: m.Reference) -> list[str]:
+        declared = self.plan.declaration(original.key)
+        kept = declared.settings if isinstance(declared, m.Cluster) else ()
+        return [
+            f"The parameter `{name}` of the cluster `{cluster.name}` is {self.text(value)}."
+            for name, value in cluster.settings
+            if (name, value) not in kept
+        ]
+
     def cluster(self, cluster: m.Cluster) -> str:
         members = []
         for each in cluster.members:
@@ -207,7 +216,10 @@ class _PlanDescriber(StatementDescriber):
         for loop in scenario.loops:
             description.append(f"For each `{loop.name}` of {self.text(loop.values)}:")
         for own in scenario.own_clusters:
-            description.append(self.cluster(own))
+            if own.original is None:
+                description.append(self.cluster(own))
+            else:
+                description += self.changed_parameters(own, own.original)
         if scenario.only_on:
             description.append(f"This runs only on {join_words(list(scenario.only_on))}.")
         if scenario.xfail:

@@ -123,6 +123,13 @@ def test_a_mistake_is_explained(capsys, line, words):
     assert words in output(capsys, plan(f"{line}; expect db.db1.running"), "check")
 
 
+def test_explain_names_only_what_changes(capsys):
+    text = output(capsys, plan(f"{BIGGER}; expect web.status.size == 1"), "explain")
+
+    assert text.count("The parameter") == 1
+    assert "The parameter `size` of the cluster `db` is 5." in text
+
+
 def test_lint_counts_the_plans_cluster_as_used(capsys):
     head = 'plan "P"\nuse "services.plan"\ncluster db { nodes 1 of app }\n'
     text = plan(f"{BIGGER}; expect n1.running", head=head)
