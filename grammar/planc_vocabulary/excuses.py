@@ -81,7 +81,7 @@ SHORT_OUTAGE = ExcuseRule(
     "An outage of at most 0.5 s is no downtime. A single error would otherwise count as one.",
     "`expect availability`",
     "outage",
-    "{count} of at most 0.5 s, with {seconds:.2f} s in all, counted as no downtime",
+    "{count} of at most 0.5 s counted as no downtime ({seconds:.2f} s)",
 )
 CUT_OUTAGE = ExcuseRule(
     "cut outage",

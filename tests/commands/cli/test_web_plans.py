@@ -32,16 +32,16 @@ def flow_plan(body, behaviour="healthy", client=FLOW, load="", declarations=""):
     [
         ("run traffic", "reports_done_early", FLOW, "failed"),
         ('let r = call api.task("a", "1")', "reports_done_early", FLOW, "failed"),
-        ("run traffic", "healthy", FLOW.replace("code == 200", "false"), "inconclusive"),
+        ("run traffic", "healthy", FLOW.replace("code == 200", "false"), "failed"),
     ],
-    ids=["load", "call", "never reached"],
+    ids=["load", "call", "missed deadline"],
 )
 def test_an_expect_in_a_flow_decides_the_verdict(
     body: str, behaviour: str, client: str, verdict: str, tmp_path: Path
 ) -> None:
     summary = run_plan(tmp_path, flow_plan(body, behaviour, client)).summary
     assert summary.verdict.value == verdict, summary.because
-    assert "found == v" in summary.because or "no `task` flow was completed" in summary.because
+    assert "found == v" in summary.because or "did not meet its condition" in summary.because
 
 
 def test_the_history_and_the_report_have_flows_and_requests(tmp_path: Path) -> None:

@@ -104,18 +104,17 @@ class ScrapedMetric:
 
     def steps(self, start: float, end: float) -> Iterator[tuple[int, float]]:
         """Yield the index of each scrape in a window except the first, with its increase."""
-        first = bisect_left(self.moments, start)
-        if first == len(self.moments) or (first and self._prefers_previous(first, start)):
-            first -= 1
         last = bisect_left(self.moments, end)
         if last == len(self.moments) or last in self.behind_gap:
             last = bisect_right(self.moments, end) - 1
+        first = bisect_left(self.moments, start)
+        if first == len(self.moments) or (first and first in self.behind_gap):
+            first -= 1
+        elif first and start - self.moments[first - 1] < self.moments[first] - start:
+            # Two scrapes around the start say nothing about a window that was not read again.
+            first -= last > first or self.moments[last] >= end
         for at in range(max(first, 0) + 1, last + 1):
             yield at, self.rises[at]
-
-    def _prefers_previous(self, at: int, start: float) -> bool:
-        is_nearer = start - self.moments[at - 1] < self.moments[at] - start
-        return is_nearer or at in self.behind_gap
 
     def inside(self, spans: Intervals) -> list[tuple[float, float]]:
         """Return the readings within some spans of time, as (moment, value)."""

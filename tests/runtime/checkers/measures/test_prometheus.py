@@ -122,3 +122,31 @@ def test_units_follow_the_names(name: str, stat: str, shown: str) -> None:
 def test_increase_sums_all_incarnations(lives: list[list[int]]) -> None:
     readings = [reading for steps in lives for reading in accumulate(steps, initial=0)]
     assert measured("increase", counter(*readings)) == sum(map(sum, lives))
+
+
+def increase(scraped: ScrapedMetric, start: float, end: float):
+    return of_metric("errors_total", "increase", {"n1": scraped}, Intervals(((start, end),)))
+
+
+def test_a_window_begins_with_the_nearest_scrape() -> None:
+    assert increase(ScrapedMetric([0, 0.99, 2, 3], [[0, 5, 7, 7]]), 1, 3).value == 2
+
+
+def test_two_scrapes_around_its_start_do_not_measure_a_window_that_was_not_read() -> None:
+    scraped = ScrapedMetric([0.999, 1.002, 9], [[5, 5, 8]], behind_gap=frozenset({2}))
+
+    assert increase(scraped, 1, 3).value is None
+
+
+@pytest.mark.parametrize(("after", "bounds"), [(2, (2, 2)), (3, (0, 3)), (5, (2, 5))])
+def test_a_counter_that_is_no_lower_after_a_restart_may_have_been_reset(after, bounds) -> None:
+    scraped = ScrapedMetric([0, 1], [[3, after]], restarted=frozenset({1}))
+
+    assert tuple(increase(scraped, 0, 1).interval) == bounds
+
+
+@pytest.mark.parametrize(("last_read", "is_excused"), [(0.2, True), (0.99, False)])
+def test_the_unread_end_of_a_process_is_an_excuse(last_read, is_excused) -> None:
+    scraped = ScrapedMetric([0, last_read, 2], [[0, 0, 0]], endings=[(last_read, 1.0)])
+
+    assert (increase(scraped, 0, 2).excuse is not None) == is_excused

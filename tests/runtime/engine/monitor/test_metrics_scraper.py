@@ -27,7 +27,7 @@ def test_counters_are_followed_across_restarts(play: Any) -> None:
     misspelt = writes("increase", more=", labels={'name': 'a'}")
     wanted = {
         f"{writes('increase')} > 40": "passed",
-        f"{writes('increase', more=', window=planc.during_faults()')} < 1": "inconclusive",
+        f"{writes('increase', more=', window=planc.during_faults()')} < 1": "passed",
         f"{writes('increase', more=', window=planc.after_heal()')} > 20": "passed",
         f"{writes('increase', more=', labels={}'.format(repr({'key': 'b'})))} == 0": "passed",
         f"{misspelt} == 0": "inconclusive",
