@@ -115,7 +115,10 @@ class MeasureChecks:
         # Node resources are measured over the whole run, and a load only while it was running.
         workload = None if wanted.on is None else wanted.on.name
         load_timeline = timeline_of(
-            workload, runs, until_heal=MEASURES_BY_LABEL[wanted.name].of_outages
+            workload,
+            runs,
+            of=self._operation(wanted),
+            until_heal=MEASURES_BY_LABEL[wanted.name].of_outages,
         )
         if wanted.name == "recovery":
             load_timeline = replace(load_timeline, links=cluster_links(self.topology))

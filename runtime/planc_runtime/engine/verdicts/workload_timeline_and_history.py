@@ -15,14 +15,20 @@ from planc_runtime.history.windows import Intervals, Load, Timeline
 from planc_runtime.plan.scope import Missing
 
 
-def timeline_of(workload: str | None, phases: RunPhases, *, until_heal: bool = False) -> Timeline:
+def timeline_of(
+    workload: str | None, phases: RunPhases, *, of: str | None = None, until_heal: bool = False
+) -> Timeline:
     """Return the timeline of one workload or of all, or of the whole run if there was no load.
 
     Consecutive loads have separate spans, and the pause between them is not measured. A load
     outlasts its block by the time that its clients took to start. With `until_heal` it ends when
-    the block ended and healed its faults.
+    the block ended and healed its faults. With `of`, the workloads that have not sent that
+    operation are left out, because their time would dilute its throughput.
     """
     names = [w.name for w in phases.workloads] if workload is None else [workload]
+    if of is not None:
+        senders = {each.workload for each in phases.measured_history if each.f == of}
+        names = [name for name in names if name in senders] or names
     spans = {name: list(_spans(name, phases, until_heal)) for name in dict.fromkeys(names)}
     loads = Intervals.union(span for each in spans.values() for span in each)
     whole = phases.measured_timeline()
