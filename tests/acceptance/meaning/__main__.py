@@ -18,8 +18,7 @@ from pathlib import Path
 
 from .comparison import describe, disagreement, expected_of
 from .compiled import Project
-from .drafts import TOPICS
-from .generator import numbered_case
+from .generator import TOPICS, numbered_case
 from .shrinker import shrink
 
 BATCH = 50

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import re
+import functools
 from dataclasses import dataclass
 
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 
-from .compiled import Observed
+from .compiled import SYSTEM, Observed, defects_of
 from .reference.reports import reported_lines
 from .reference.statements import Interpreter, StepFailed
 
@@ -41,15 +41,21 @@ def parsed(plan: str) -> n.File:
     return file
 
 
+@functools.cache
+def libraries() -> list[n.Node]:
+    texts = (file.read_text("utf-8") for file in sorted(SYSTEM.glob("*.plan")))
+    return [declaration for text in texts for declaration in parsed(text).declarations]
+
+
 def expected_of(plan: str) -> Expected:
     """Run the reference. Raises Unspecified."""
     file = parsed(plan)
-    interpreter, ended_early = Interpreter(file, re.findall(r"catches (\w+)", plan)), False
+    interpreter, ended_early = Interpreter(file, libraries(), defects_of(plan)), False
     try:
         interpreter.run()
     except StepFailed:
         ended_early = True
-    reported = reported_lines(file)
+    reported = reported_lines(file) | interpreter.premature_lines
     parts = ["did not run" if e is None else worst(e) for e in interpreter.parts.values()]
     return Expected(
         interpreter.results,

@@ -17,6 +17,12 @@ from planc_runtime.engine.run import run_scenario
 from planc_runtime.results.part_verdicts import part_results
 
 HEADER = 'plan "Meaning" { stress off }\nuse "counters.plan"\n'
+SHOP_HEADER = HEADER.replace("counters", "shop")
+SYSTEM = Path(__file__).with_name("system")
+
+
+def defects_of(plan: str) -> list[str]:
+    return re.findall(r"catches (\w+)", plan)
 
 
 @dataclass
@@ -39,7 +45,7 @@ class Project:
     def __init__(self, root: Path, backend: str = "sim") -> None:
         self.root, self.backend = root, backend
         self._numbers = itertools.count()
-        shutil.copytree(Path(__file__).with_name("system"), root / "plans")
+        shutil.copytree(SYSTEM, root / "plans")
         (root / "planc.yaml").touch()
 
     def run(self, plans: Sequence[str]) -> Iterator[Observed]:
@@ -62,7 +68,7 @@ class Project:
                     (observed.errors if is_error else observed.warnings).add(each.span.line)
                     observed.messages.append(f"{each.span.line}: {each.code} {each.message}")
             if not observed.errors:
-                self._execute(file, ",".join(re.findall(r"catches (\w+)", text)), observed)
+                self._execute(file, ",".join(defects_of(text)), observed)
             yield observed
 
     def _execute(self, file: Path, defects: str, observed: Observed) -> None:
@@ -79,6 +85,7 @@ class Project:
             return
         observed.verdict = summary.verdict.value
         observed.messages.append(summary.because)
+        observed.messages += [f"{each.line}: {each.measured}" for each in summary.expectations]
         observed.parts = [each.verdict for each in part_results(summary)]
         observed.clean_up = [each.outcome for each in summary.clean_up]
         results = [(each.line, each.result.value) for each in summary.expectations]

@@ -23,7 +23,7 @@ VALUES = {
     "none": ("none",),
 }
 """Expressions by type. `@` is a result of `api.account()`, whose type the compiler cannot see."""
-SYMBOLS = ("==", "!=", "<", ">=", "in", "contains")
+SYMBOLS = ("==", "!=", "<", ">=", "in", "not in", "contains")
 VALID = (
     *((kind, "==", kind) for kind in ("number", "string", "truth", "numbers", "truths", "record")),
     ("record", "!=", "none"),
@@ -32,6 +32,8 @@ VALID = (
     ("string", ">=", "string"),
     ("number", "in", "range"),
     ("number", "in", "numbers"),
+    ("number", "not in", "range"),
+    ("number", "not in", "numbers"),
     ("range", "contains", "number"),
     ("string", "contains", "string"),
     ("record", "contains", "string"),
@@ -46,6 +48,7 @@ INVALID = (
     ("numbers", "!=", "number"),
     ("string", "in", "range"),
     ("string", "in", "numbers"),
+    ("string", "not in", "numbers"),
     ("number", "contains", "number"),
     ("truths", "contains", "number"),
     ("truths", "and", "truth"),
@@ -70,6 +73,14 @@ def any_comparison(random: Random, account: str) -> str:
 def _written(random: Random, account: str, left: str, symbol: str, right: str) -> str:
     text = f"({random.choice(VALUES[left])}) {symbol} ({random.choice(VALUES[right])})"
     return text.replace("@", account)
+
+
+def about_rows(random: Random, rows: str) -> str:
+    """Return a value that is computed from a result of `api.rows()`, which may be empty."""
+    rows = random.choice((rows, rows, f"{rows}.value"))
+    condition = random.choice(('@.name == "red"', "@.id > 0", 'not (@.id == 1 or @.name != "red")'))
+    values = ("@.name", "sum(@.id)", *(f"{each}({condition})" for each in ("all", "any", "count")))
+    return random.choice(values).replace("@", rows)
 
 
 def about_nodes(random: Random, victim: str) -> str:

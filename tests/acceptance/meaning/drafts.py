@@ -2,6 +2,7 @@
 
 `«n1.status.count»` stands for a condition on that value, which `generator.py` fills in. A
 question mark, as in `«n1.running?»`, says that the value is a condition already.
+`‹availability›` stands for a limit on that measure.
 
 A draft has no races, because concurrent statements get different nodes and variables, and each
 `at` gets a slot of time in which its statements surely finish.
@@ -16,7 +17,8 @@ from textwrap import indent
 
 from . import conditions
 from .compiled import HEADER
-from .reference.statements import TICK
+from .reference.ideal_system import TICK
+from .system.counter_node import DEFECTS
 
 STATEMENTS = {
     "order": ("let_number", "eventually", "stays", "wait_until", "wait", "restart"),
@@ -24,19 +26,21 @@ STATEMENTS = {
     "file-names": (),
     "assignments": ("let_number", "assign", "assign", "reassigned", "repeat_until", "cursor"),
     "hiding": ("hiding_let", "hiding_field"),
-    "nodes": ("outage", "timed_outage", "watched_outage"),
+    "nodes": ("outage", "timed_outage", "watched_outage", "check_below_a_fault"),
+    "mocks": ("crashed_mock",),
     "truth": ("comparison", "comparison", "failed_call"),
+    "results": ("bare_check", "rows", "result_field"),
     "measures": ("measured_runs",),
     "idle": ("lonely_together",),
     "loops": ("loop", "loop", "when", "pick"),
-    "together": ("together",),
+    "together": ("together", "together", "concurrent_rounds"),
     "timelines": ("timeline", "timeline", "awaited_change", "periodic", "parallel_timeline"),
     "invariants": ("invariant",),
     "parts": ("titled_part", "titled_part", "titled_part"),
     "clean-up": (),
+    "parameters": (),
 }
 """The methods of `Draft` that each topic adds."""
-TOPICS = tuple(STATEMENTS)
 AWKWARD_NAMES = ("s", "planc", "lambda", "class", "list", "range", "PLAN", "t", "_", "await")
 """Names that mean something in Python or in a generated module."""
 LINE_TIME = 6
@@ -77,30 +81,37 @@ def braces(head: str, *lines: str) -> str:
 class Draft:
     """A method for a statement returns its lines, or nothing if it does not fit the place."""
 
+    STATEMENTS = STATEMENTS
+
     def __init__(self, random: Random, topics: list[str], pace: int) -> None:
         self.random, self.choice, self.topics, self.pace = random, random.choice, topics, pace
-        self.kinds = ["change", "change", "expect"]
-        self.kinds += [kind for topic in topics for kind in STATEMENTS[topic]]
+        self.kinds = ["change", "expect"]
+        self.kinds += [kind for topic in topics for kind in self.STATEMENTS[topic]]
         self.declarations: list[str] = []
         self.names: list[str] = []
-        self.budget = 12
+        self.budget = 8
         self.time = 0
         """A bound on the milliseconds that the lines so far take."""
 
     def plan(self) -> str:
         place = Place()
         first = self.file_names(place) if "file-names" in self.topics else []
-        body = [*first, *self.block(place, self.random.randint(3, 6))]
-        body += [f"expect «{name}»" for name in place.numbers[-3:]]
+        body = [*first, *self.block(place, self.random.randint(2, 4))]
+        body += [f"expect «{name}»" for name in place.numbers[-2:]]
         body.append("expect «nodes(store).status.count»")
         if "clean-up" in self.topics:
             body.insert(self.random.randint(0, len(body)), self.clean_up(place))
+        if "parameters" in self.topics:
+            body.insert(0, braces("cluster store", f"set first = {self.random.randint(1, 3)}"))
         head = 'scenario "generated"'
         if "idle" in self.topics and self.chance(30):
             body.append("never not («n1.status.count»)")
         elif "idle" in self.topics and self.chance(10):
             head += " for size in []"
         return HEADER + "\n".join([*self.declarations, braces(head, *body)]) + "\n"
+
+    def defect(self) -> str:
+        return self.choice(DEFECTS)
 
     def block(self, place: Place, size: int = 0) -> list[str]:
         lines = []
@@ -203,7 +214,9 @@ class Draft:
 
     def restart(self, place):
         node = self.choice(place.nodes)
-        return [f"restart {node}", self.ready(node)]
+        # A call waits for the node by itself.
+        wait = self.choice((self.ready(node), f"call api.total() on {node}"))
+        return [f"restart {node}", wait if not place.is_timed else self.ready(node)]
 
     def ready(self, node):
         self.time += TICK
@@ -349,6 +362,31 @@ class Draft:
         invariant = f"always «{conditions.about_nodes(self.random, node)}?»"
         return [braces(f"over {self.ticks(8)}", crash, invariant), self.ready(node)]
 
+    def check_below_a_fault(self, place):
+        if place.is_timed or place.is_concurrent:
+            return None
+        node = self.choice(place.nodes)
+        crash = f"at {self.ticks(2)} crash {node} for {self.ticks(1)}"
+        check = self.choice(
+            (
+                f"expect «{node}.running»",
+                f"eventually within {self.ticks(4)} {node}.running",
+                f"eventually within {self.ticks(4)} not {node}.running",
+            )
+        )
+        lines = self.random.sample((crash, check), 2)
+        return [braces(f"over {self.ticks(5)}", *lines), self.ready(node)]
+
+    def crashed_mock(self, place):
+        if place.is_timed or place.is_concurrent:
+            return None
+        name = self.name("mock")
+        self.declarations.append(braces(f"mock {name}", 'GET "/ping" -> 200'))
+        ping = f'http GET "{{{name}.url}}/ping"'
+        outage = [f"crash {name}", f"expect {ping} fails", f"start {name}"]
+        self.time += TICK
+        return [ping, *outage, ping, f"expect «count({name}.requests)»"]
+
     # --- truth ---
 
     def comparison(self, place):
@@ -366,6 +404,20 @@ class Draft:
             return [call]
         return [f"let {name} = {call}", f"expect «{name}.code»"]
 
+    def bare_check(self, place):
+        return [f"call api.total() on {self.node(place)} has «value»"]
+
+    def rows(self, place):
+        name = self.name("rows")
+        check = f"expect «{conditions.about_rows(self.random, name)}»"
+        return [f"let {name} = call api.rows() on {self.node(place)}", check]
+
+    def result_field(self, place):
+        name = self.name("account")
+        value = self.choice(("@.value.balance", "@.value.owner.name", "(@.credit or 0)", "@.code"))
+        check = f"expect «{value.replace('@', name)}»"
+        return [f"let {name} = call api.account() on {self.node(place)}", check]
+
     # --- time ---
 
     def measured_runs(self, place):
@@ -376,7 +428,7 @@ class Draft:
             for _ in range(self.random.randint(1, 2))
         ]
         measures = self.random.sample(("availability", "error rate"), self.random.randint(1, 2))
-        return [*lines, *(f"expect «{measure}»" for measure in measures)]
+        return [*lines, *(f"expect ‹{measure}›" for measure in measures)]
 
     def timeline(self, place):
         if place.is_timed or place.is_concurrent:
@@ -491,6 +543,19 @@ class Draft:
         place.numbers += defined
         place.settable += defined
         return [braces("together", *branches)]
+
+    def concurrent_rounds(self, place):
+        if place.is_concurrent:
+            return None
+        started, node = self.name(), self.name("node")
+        # Each round sees the others' count only if all have started.
+        lines = [f"set {started} = {started} + 1", f"wait {self.ticks(1)}", f"expect «{started}»"]
+        head = "repeat 3 times together"
+        if self.chance(60):
+            head = f"for {node} in nodes(store) together"
+            inner = place.inner(nodes=(node,), numbers=place.fixed, settable=(), is_concurrent=True)
+            lines += self.block(inner)
+        return [f"let {started} = 0", braces(head, *lines)]
 
     def titled_part(self, place):
         if place.depth:

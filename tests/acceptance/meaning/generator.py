@@ -8,6 +8,7 @@ afterwards, or if the system gets a defect that a check notices.
 from __future__ import annotations
 
 import itertools
+import math
 import re
 from collections import defaultdict
 from collections.abc import Sequence
@@ -19,17 +20,27 @@ from hypothesis import strategies as st
 
 from planc.syntax.printer import literal
 
-from .comparison import Expected, expected_of, parsed
-from .drafts import ILL_TYPED, TOPICS, Draft
-from .reference.expressions import FUNCTIONS
-from .reference.invariants import Unspecified
+from .comparison import Expected, expected_of, libraries, parsed
+from .drafts import ILL_TYPED, Draft
+from .load_drafts import LoadDraft
+from .reference.expressions import FUNCTIONS, UNITS
+from .reference.ideal_system import Unspecified
+from .reference.measures import Measured
 from .reference.statements import Interpreter, StepFailed
-from .system.counter_node import DEFECTS
 
-_BLANK = re.compile(r"«(.*?)(\?)?»")
-_MEASURES = ("availability", "error rate")
-_MARGIN = 12
-"""Percentage points between a measure and its limit, which one request more cannot bridge."""
+TOPICS = (*Draft.STATEMENTS, *LoadDraft.STATEMENTS)
+_BLANK = re.compile(r"«(?P<value>.*?)(?P<is_condition>\?)?»|‹(?P<measure>.*?)›")
+_WINDOW = re.compile(r"( \w+ faults| after heal| between .*\")( .*)")
+"""A window and the limit after it, which may also stand before it."""
+_UNITS = {
+    "availability": "%",
+    "error rate": "%",
+    "put": "/s",
+    "latency": "ms",
+    "recovery": "ms",
+    "downtime": "ms",
+    "increase": "",
+}
 
 
 @dataclass
@@ -53,12 +64,13 @@ def numbered_case(seed: int, number: int, topics: Sequence[str] = TOPICS, pace: 
 
 def _case(random: Random, topics: Sequence[str], pace: int) -> Case | None:
     # With few topics in each plan, their statements meet more often.
-    chosen = random.sample(topics, min(len(topics), random.randint(2, 6)))
-    draft = Draft(random, chosen, pace).plan()
+    kind = Draft if random.choice(topics) in Draft.STATEMENTS else LoadDraft
+    fitting = [topic for topic in topics if topic in kind.STATEMENTS]
+    draft = kind(random, random.sample(fitting, min(len(fitting), random.randint(2, 6))), pace)
     try:
-        plan = _filled(draft, random)
+        plan = _filled(draft.plan(), random)
         if random.randrange(5) >= 3:
-            plan = re.sub("(?m)^scenario .*", rf"\g<0>\n  catches {random.choice(DEFECTS)}", plan)
+            plan = re.sub("(?m)^scenario .*", rf"\g<0>\n  catches {draft.defect()}", plan)
         expected = expected_of(plan)
     except Unspecified:
         return None
@@ -75,12 +87,12 @@ class _Recorder(Interpreter):
         numbers = itertools.count()
 
         def probe(blank: re.Match[str]) -> str:
-            if blank[1] in _MEASURES:
-                return f'note({next(numbers)}, measured("{blank[1]}"))'
-            return f"note({next(numbers)}, {blank[1]})"
+            if blank["measure"]:
+                return f"{blank['measure']} > {next(numbers)}"
+            return f"note({next(numbers)}, {blank['value']})"
 
-        functions = FUNCTIONS | {"note": self.note, "measured": self.measure}
-        super().__init__(parsed(_BLANK.sub(probe, draft)), (), functions)
+        functions = FUNCTIONS | {"note": self.note}
+        super().__init__(parsed(_BLANK.sub(probe, draft)), libraries(), (), functions)
         self.seen = defaultdict(list)
 
     def note(self, number: int, value: object) -> bool:
@@ -88,31 +100,50 @@ class _Recorder(Interpreter):
             self.seen[number].append(value)
         return True
 
+    def measure(self, expectation, names) -> str:
+        try:
+            measured = self.measures.take(expectation.measure, expectation.window, self.part)
+        except Unspecified:
+            measured = None
+        self.note(expectation.value.value, measured)
+        return "passed"
+
 
 def _filled(draft: str, random: Random) -> str:
     recorder = _Recorder(draft)
     with suppress(StepFailed):
         recorder.run()
-    wrong = random.randrange(draft.count("«")) if random.randrange(4) == 3 else None
+    blanks = len(_BLANK.findall(draft))
+    wrong = random.randrange(blanks) if blanks and random.randrange(4) == 3 else None
     numbers = itertools.count()
 
     def condition(blank: re.Match[str]) -> str:
         number = next(numbers)
-        make = _limit if blank[1] in _MEASURES else _condition
         seen = recorder.seen[number]
-        if blank[2] and not seen:
+        if blank["measure"]:
+            line = _limit(blank["measure"], seen, number != wrong, random)
+            return _WINDOW.sub(r"\2\1", line) if random.randrange(3) == 2 else line
+        if blank["is_condition"] and not seen:
             seen = [random.choice((True, False))]
-        return make(blank[1], seen, number != wrong, random)
+        return _condition(blank["value"], seen, number != wrong, random)
 
     return _BLANK.sub(condition, draft)
 
 
-def _limit(measure: str, seen: list[float], holds: bool, random: Random) -> str:
-    low = round(100 * min(seen, default=1)) - _MARGIN
-    high = round(100 * max(seen, default=1)) + _MARGIN
-    if high >= 100 or (low > 0 and random.randrange(2)):
-        return f"{measure} {'>' if holds else '<'} {low}%"
-    return f"{measure} {'<' if holds else '>'} {high}%"
+def _limit(measure: str, seen: list[Measured | None], holds: bool, random: Random) -> str:
+    """Return a limit that is as close to the measured values as the manual allows."""
+    if not seen or None in seen:
+        return "true"
+    unit = next(unit for word, unit in _UNITS.items() if word in measure)
+    low = min(each.low for each in seen) / UNITS.get(unit, 1)
+    high = max(each.high for each in seen) / UNITS.get(unit, 1)
+    if low == high == int(low) and random.randrange(2):
+        symbols = ("==", "==", "<=", ">=") if holds else (">" if low == 0 else "<",)
+        return f"{measure} {random.choice(symbols)} {int(low)}{unit}"
+    below, above = math.ceil(low) - 1, math.floor(high) + 1
+    if (unit == "%" and above > 100) or (below > 0 and random.randrange(2)):
+        return f"{measure} {'>' if holds else '<'} {below}{unit}"
+    return f"{measure} {'<' if holds else '>'} {above}{unit}"
 
 
 def _condition(value: str, seen: list[object], holds: bool, random: Random) -> str:
@@ -123,4 +154,6 @@ def _condition(value: str, seen: list[object], holds: bool, random: Random) -> s
             return value if truth == holds else f"not ({value})"
         case [only]:
             return f"{value} {'==' if holds else '!='} {literal(only)}"
+    if not holds and random.randrange(2):
+        return f"({value}) not in {literal(seen[-1:])}"
     return f"({value}) in {literal(seen if holds else seen[:-1])}"

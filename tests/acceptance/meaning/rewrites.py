@@ -22,7 +22,9 @@ _IN_ORDER = (
 def extract_steps(plan: str) -> Iterator[str]:
     name = f"extracted{plan.count('steps ')}"
     for declaration in parsed(plan).declarations:
-        for body in _sequences(declaration):
+        # An argument would keep its value while another round sets the variable.
+        concurrent = [each.body for each in walk(declaration) if getattr(each, "together", False)]
+        for body in (each for each in _sequences(declaration) if each not in concurrent):
             for first, last in itertools.combinations(range(len(body) + 1), 2):
                 lines = body[first:last]
                 if any(isinstance(each, n.TitledPart | n.AfterScenario) for each in lines):
@@ -57,6 +59,8 @@ def rename_variable(plan: str) -> Iterator[str]:
 def unroll_loop(plan: str) -> Iterator[str]:
     for loop in itertools.chain(*_sequences(parsed(plan))):
         match loop:
+            case n.For(together=True) | n.RepeatTimes(together=True):
+                continue
             case n.RepeatTimes(times=n.Number(value=count)):
                 values = ["0"] * count
             case n.For(values=n.Range(low=n.Number(value=low), high=n.Number(value=high))):
@@ -78,6 +82,18 @@ def unroll_loop(plan: str) -> Iterator[str]:
         yield _replaced(plan, [loop], "\n".join(lines))
 
 
+def reverse_expectations(plan: str) -> str:
+    """Return the plan with each group of adjacent `expect` lines in the opposite order."""
+    lines = plan.splitlines(keepends=True)
+    for body in _sequences(parsed(plan)):
+        for is_expect, group in itertools.groupby(body, lambda each: isinstance(each, n.Expect)):
+            if is_expect:
+                numbers = [each.span.line for each in group]
+                place = slice(numbers[0] - 1, numbers[-1])
+                lines[place] = reversed(lines[place])
+    return "".join(lines)
+
+
 REWRITES = {extract_steps: 3, name_value: 20, rename_variable: 4, unroll_loop: 2}
 """How often a test applies each edit to one plan. A single edit seldom hits a line that matters."""
 
@@ -85,7 +101,7 @@ REWRITES = {extract_steps: 3, name_value: 20, rename_variable: 4, unroll_loop: 2
 def _sequences(root: n.Node) -> Iterator[tuple[n.Node, ...]]:
     for block in walk(root):
         if isinstance(block, _IN_ORDER) and getattr(block, "braces", True):
-            yield tuple(each for each in block.body if not isinstance(each, n.Ids))
+            yield tuple(each for each in block.body if not isinstance(each, n.Ids | n.Cluster))
 
 
 def _defined(root: object) -> set[str]:
@@ -104,7 +120,7 @@ def _evaluated_once(statement: n.Node) -> tuple[n.Node, ...]:
         case n.Expect(expectation=n.ExpectCondition(condition=value)) | n.When(condition=value):
             is_comparison = isinstance(value, n.Binary) and value.op not in ("and", "or")
             return (value, value.left, value.right) if is_comparison else (value,)
-        case n.CallStatement(call=call):
+        case n.CallStatement(call=n.ClientCall() as call):
             return (*call.arguments, call.on)
         case n.FaultCall(arguments=values) | n.Fault(targets=values):
             return values

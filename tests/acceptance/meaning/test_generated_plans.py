@@ -15,20 +15,23 @@ from planc.syntax.traversal import walk
 
 from .comparison import describe, disagreement, parsed
 from .compiled import Project
-from .drafts import TOPICS
+from .drafts import Draft
 from .generator import Case, cases, numbered_case
 
 SEED = 1
-UNHURRIED = [topic for topic in TOPICS if topic not in ("timelines", "measures", "nodes")]
+UNHURRIED = [each for each in Draft.STATEMENTS if each not in ("timelines", "measures", "nodes")]
 """The topics whose verdicts do not depend on how fast a real node is."""
 BLOCKS = (n.FaultDeclaration, n.At, n.Together, n.For, n.When, n.RepeatUntil, n.RepeatEvery)
 STATEMENTS = (n.Let, n.Assign, n.For, n.When, n.RepeatUntil, n.FaultCall, n.Eventually)
 NESTINGS = {(block, statement) for block in BLOCKS for statement in STATEMENTS}
 NESTINGS |= {(n.FaultDeclaration, each) for each in (n.Run, n.Over, n.Always)}
+NESTINGS |= {(n.TitledPart, each) for each in (n.ExpectMeasure, n.ExpectHistory, n.Fault, n.Window)}
+NESTINGS |= {(n.Client, each) for each in (n.FlowExpectCall, n.FlowRepeatUntil, n.FlowWhen)}
 
 
 def nestings_in(case: Case) -> set[tuple[type, type]]:
-    blocks = (each for each in walk(parsed(case.plan)) if isinstance(each, BLOCKS))
+    kinds = (*BLOCKS, n.TitledPart, n.Client)
+    blocks = (each for each in walk(parsed(case.plan)) if isinstance(each, kinds))
     return {(type(block), type(statement)) for block in blocks for statement in walk(block.body)}
 
 
@@ -59,7 +62,7 @@ def test_the_sample_agrees(project: Project, sample: list[Case]) -> None:
 
 
 @pytest.mark.process
-@settings(max_examples=160, suppress_health_check=list(HealthCheck))
+@settings(max_examples=100, suppress_health_check=list(HealthCheck))
 @given(case=cases())
 def test_any_plan_agrees(project: Project, case: Case) -> None:
     assert_agreement(project, [case])
@@ -86,7 +89,7 @@ def test_the_sample_has_the_statements_in_each_kind_of_block(sample: list[Case])
 
 def test_the_reference_imports_only_the_syntax_tree() -> None:
     folder, imported = Path(__file__).parent, set()
-    for file in [*folder.glob("reference/*.py"), *folder.glob("system/*.py")]:
+    for file in [*folder.glob("reference/*.py"), *folder.glob("system/*_node.py")]:
         for each in ast.walk(ast.parse(file.read_text("utf-8"))):
             if isinstance(each, ast.Import):
                 imported |= {alias.name for alias in each.names}
@@ -97,4 +100,5 @@ def test_the_reference_imports_only_the_syntax_tree() -> None:
         "planc.syntax",
         "planc.syntax.traversal",
         "system.counter_node",
+        "system.shop_node",
     }

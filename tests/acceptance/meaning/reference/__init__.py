@@ -1,4 +1,4 @@
-"""The reference interpreter: docs/reference/meaning.md as a program.
+"""The reference interpreter: docs/reference/meaning.md as a program, with the pages on loads.
 
-It uses only planc's parser. Change it only together with that page.
+It uses only planc's parser. Change it only together with those pages.
 """

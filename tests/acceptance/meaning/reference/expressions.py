@@ -5,14 +5,16 @@ from __future__ import annotations
 import functools
 import itertools
 import operator
+from contextlib import suppress
 from dataclasses import dataclass
+from fractions import Fraction
 
 from planc.syntax import nodes as n
 
 from .ideal_system import Down, Node, Undecided, leader, running
 from .truth import Incomplete, Invalid, Range, compare, is_true, quantify
 
-UNITS = {"ms": 1, "s": 1000, "%": 0.01, "/s": 1}
+UNITS = {"ms": 1, "s": 1000, "%": Fraction(1, 100), "/s": 1}
 ARITHMETIC = {"+": operator.add, "-": operator.sub, "*": operator.mul}
 FUNCTIONS = {
     "all": lambda items: quantify(items, decisive=False),
@@ -29,16 +31,22 @@ FUNCTIONS = {
     "sum": sum,
     "unique_number": itertools.count(1).__next__,
 }
-RESPONSE_FIELDS = {"code", "json", "status", "text", "value"}
+RESPONSE_FIELDS = {"code", "json", "latency", "status", "text", "value"}
+ITEM = "the present item"
+"""The hidden name of a list's expression and of the item for which it stands."""
 
 
 @dataclass
 class Variable:
     value: object
+    response: dict | None = None
+    """The response, if the value is the result of a call."""
 
 
 class FileName:
     """A `let` of the file. A choice is taken at its first use, and anything else at each use."""
+
+    response = None
 
     def __init__(self, expression, names):
         read = functools.partial(evaluate, expression, names)
@@ -66,6 +74,8 @@ def evaluate(expression, names):
     def value(part):
         return evaluate(part, names)
 
+    if ITEM in names and names[ITEM].value[0] == expression:
+        return names[ITEM].value[1]
     match expression:
         case n.Number() | n.Bool():
             return expression.value
@@ -83,16 +93,28 @@ def evaluate(expression, names):
             return Range(value(low), value(high))
         case n.Name(id=name):
             return names[name].value
+        case n.Attribute(value=n.Name(id=owner), name=name) if names[owner].response:
+            return field_of_result(names[owner], name)
         case n.Attribute(value=owner, name=name):
             return field(value(owner), name)
         case n.AnyOf(of=nodes):
             return value(nodes)[0]  # A plan that depends on the choice has no single verdict.
+        case n.Call(
+            function=n.Name(id="all" | "any" | "count" as word),
+            arguments=[n.Binary() | n.Unary() as condition],
+        ):
+            truths = for_each_item(condition, names)
+            return sum(truths) if word == "count" else names[f"{word}()"].value(truths)
         case n.Call(function=function, arguments=arguments):
             return names[f"{function.id}()"].value(*map(value, arguments))
         case n.Conditional(condition=condition, then=then, otherwise=otherwise):
             return value(then if is_true(value(condition)) else otherwise)
         case n.Unary(op="not", operand=operand):
             return not is_true(value(operand))
+        case n.Binary(op="or", left=left, right=n.Number() | n.Text() | n.NoneLiteral() as default):
+            with suppress(Undecided):
+                return value(left)
+            return value(default)
         case n.Binary(op="and" | "or" as word, left=left, right=right):
             decisive = word == "or"
             try:
@@ -104,20 +126,66 @@ def evaluate(expression, names):
             return ARITHMETIC[symbol](value(left), value(right))
         case n.Binary(op=symbol, left=left, right=right):
             return compare(symbol, value(left), value(right))
-        case n.ClientCall():
-            response = send(expression, names)
-            return response["value"] if response["code"] == 200 else response
         case n.CallOutcome(call=call, form="has", has=condition):
             return evaluate(condition, names | variables(send(call, names)))
         case n.CallOutcome(call=call, form="ok"):
             return send(call, names)["code"] == 200
+        case n.CallOutcome(call=call, form="fails"):
+            return send(call, names)["code"] == "refused"
+        case n.CallOutcome(call=call, form="late"):
+            return send(call, names)["code"] is None
     raise NotImplementedError(expression)
 
 
+def for_each_item(condition, names):
+    """Return a condition's truth for each item of the first list that it names."""
+    expression, items = next(_lists_in(condition, names))
+    if isinstance(expression, n.Name):
+        scopes = [names | {expression.id: Variable(each)} for each in items]
+    else:
+        scopes = [names | {ITEM: Variable((expression, each))} for each in items]
+    return type(items)(is_true(evaluate(condition, each)) for each in scopes)
+
+
+def _lists_in(expression, names):
+    match expression:
+        case n.Binary(left=left, right=right):
+            yield from _lists_in(left, names)
+            yield from _lists_in(right, names)
+        case n.Attribute(name="value"):
+            pass
+        case n.Unary(operand=inner) | n.Attribute(value=inner):
+            yield from _lists_in(inner, names)
+    is_named = isinstance(expression, n.Name | n.Attribute | n.Call)
+    if is_named and isinstance(found := evaluate(expression, names), list):
+        yield expression, found
+
+
+def field_of_result(result, name):
+    """The body cannot replace the measured latency, and `value` may be left out."""
+    has_own = isinstance(result.value, dict) and name in result.value
+    if name == "latency" or (name in result.response and not has_own):
+        return result.response[name]
+    return field(result.value, name)
+
+
+def variable(expression, names):
+    """Return what `let` or `set` stores."""
+    if not isinstance(expression, n.ClientCall):
+        return Variable(evaluate(expression, names))
+    response = send(expression, names)
+    return Variable(response["value"] if response["code"] == 200 else response, response)
+
+
 def send(call, names):
+    if isinstance(call, n.HttpCall):
+        mock = evaluate(call.url.parts[0].value, names)
+        return {"code": mock.request("ping")[0] if mock.running else "refused"}
     arguments = [evaluate(each, names) for each in call.arguments]
-    code, body = evaluate(call.on, names).request(call.operation.id, *arguments)
-    return {"code": code, "json": body, "value": body}
+    node = evaluate(call.on, names) if call.on else names["web"].value
+    latency = node.process.duration(call.operation.id)
+    code, body = node.request(call.operation.id, *arguments)
+    return {"code": code, "json": body, "value": body, "latency": latency}
 
 
 def field(owner, name):

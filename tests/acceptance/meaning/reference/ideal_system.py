@@ -1,8 +1,16 @@
-"""The system of counters.plan, in which requests, faults and observations take no time."""
+"""The systems of counters.plan and shop.plan, in which faults and observations take no time."""
 
 from __future__ import annotations
 
 from ..system.counter_node import Counter
+from ..system.shop_node import Shop
+
+TICK = 100
+"""Milliseconds. Every duration is a multiple of it."""
+
+
+class Unspecified(Exception):
+    """The manual allows more than one verdict."""
 
 
 class Undecided(Exception):
@@ -14,23 +22,51 @@ class Down(Undecided):
 
 
 class Node:
-    def __init__(self, index, defects):
-        self.name, self.index, self.running = f"n{index}", index, True
-        self.process = Counter(index, defects)
+    def __init__(self, name, process):
+        self.name, self.process = name, process
+        self.running, self.is_paused, self.loses_answers = True, False, False
 
     @property
     def status(self):
         return self.request("status")[1]
 
+    @property
+    def requests(self):
+        return self.process.requests
+
     def request(self, operation, *arguments):
         if not self.running:
             raise Down
-        return getattr(self.process, operation)(*arguments)
+        answer = getattr(self.process, operation)(*arguments)
+        return (None, None) if self.loses_answers else answer
 
-    def start(self):
+    def heal(self):
         if not self.running:
-            self.process = Counter(self.index, self.process.defects, self.process.count)
-            self.running = True
+            self.process = self.process.restarted()
+        elif self.is_paused:
+            self.process.wake()
+        self.running, self.is_paused, self.loses_answers = True, False, False
+
+
+class Mock:
+    """It keeps its requests when it restarts."""
+
+    is_locked = False
+
+    def __init__(self):
+        self.requests = []
+
+    def ping(self):
+        self.requests.append("ping")
+        return 200, None
+
+    def restarted(self):
+        return self
+
+
+def clusters(defects, clock):
+    store = [Node(f"n{index}", Counter(index, defects)) for index in (1, 2)]
+    return {"store": store, "site": [Node("web", Shop(clock, defects))]}
 
 
 def running(nodes):
@@ -41,8 +77,3 @@ def leader(nodes):
     if not running(nodes):
         raise Undecided
     return max(running(nodes), key=lambda node: node.status["term"])
-
-
-AVAILABILITY = {"calm": 1.0, "rough": 0.5}
-"""The share of each workload's requests that is served."""
-RATE = 40

@@ -5,14 +5,10 @@ from __future__ import annotations
 from planc.syntax import nodes as n
 
 from .expressions import decide, variables
-from .ideal_system import Undecided
+from .ideal_system import Undecided, Unspecified
 from .truth import Invalid
 
 OF_RUNNING_NODES = variables({"all()": all, "any()": any})
-
-
-class Unspecified(Exception):
-    """The page allows more than one verdict."""
 
 
 class Invariant:

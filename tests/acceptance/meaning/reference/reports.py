@@ -11,7 +11,19 @@ from .expressions import RESPONSE_FIELDS, is_choice
 def reported_lines(file):
     values = [each.value for each in file.declarations if isinstance(each, n.Let)]
     read_again = [each for each in values if "store" in names_in(each) and not is_choice(each)]
-    return {each.span.line for each in [*read_again, *_reported(file.declarations, set())]}
+    reported = [*read_again, *_reported(file.declarations, set())]
+    clusters = {each.name.id for each in file.declarations if isinstance(each, n.Cluster)}
+    if clusters - named_clusters(file):
+        reported += _scenarios(file)  # Its workers do not start.
+    return {each.span.line for each in reported}
+
+
+def named_clusters(file):
+    return names_in(_scenarios(file))
+
+
+def _scenarios(file):
+    return tuple(each for each in file.declarations if isinstance(each, n.Scenario))
 
 
 def names_in(part):

@@ -5,18 +5,22 @@ A running statement is a generator, and each `yield` lets one tick pass.
 
 from __future__ import annotations
 
+import itertools
 from dataclasses import dataclass, field
 
 from planc.syntax import nodes as n
 from planc.syntax.traversal import fields
 
-from .expressions import FUNCTIONS, FileName, Variable, decide, evaluate, send, variables
-from .ideal_system import AVAILABILITY, RATE, Node, Undecided
+from .expressions import FUNCTIONS, FileName, Variable, decide, evaluate, send, variable, variables
+from .flows import Flows
+from .histories import History
+from .ideal_system import TICK, Mock, Node, Undecided, Unspecified, clusters
 from .invariants import Invariant
-from .truth import Invalid, compare, is_true
+from .loads import Fault, Loads, Run
+from .measures import Measures, claims_bad_service
+from .reports import named_clusters
+from .truth import Invalid, is_true
 
-TICK = 100
-"""Milliseconds. Every duration is a multiple of it."""
 ENDLESS = 50
 """Rounds without any delay, after which a `repeat until` counts as timed out."""
 
@@ -29,7 +33,9 @@ class StepFailed(Exception):
 class Timeline:
     start: int
     tasks: list = field(default_factory=list)
-    stopped: list[Node] = field(default_factory=list)
+    faults: list[Fault] = field(default_factory=list)
+    faults_above: dict[int, list[int]] = field(default_factory=dict)
+    """For each check directly in the block, the times of the faults that are written above it."""
 
 
 def advance(tasks):
@@ -37,15 +43,38 @@ def advance(tasks):
     tasks[:] = [task for task in tasks if next(task, "finished") != "finished"]
 
 
+def all_of(tasks):
+    advance(tasks)
+    while tasks:
+        yield
+        advance(tasks)
+
+
+def final_reads_first(body):
+    """Return a block's lines. Adjacent expectations all see the final reads of one of them."""
+    lines = []
+    for is_expect, group in itertools.groupby(body, lambda each: isinstance(each, n.Expect)):
+        lines += sorted(group, key=lambda each: not (is_expect and takes_final_reads(each)))
+    return lines
+
+
+def takes_final_reads(statement):
+    return getattr(statement.expectation, "property", None) == "no-lost-writes"
+
+
 class Interpreter:
-    def __init__(self, file, defects, functions=FUNCTIONS):
-        n1, n2 = Node(1, defects), Node(2, defects)
-        self.file_names = variables({"n1": n1, "n2": n2, "store": [n1, n2]})
+    def __init__(self, file, libraries, defects, functions=FUNCTIONS):
+        """`libraries` has the declarations of the files that a plan may use."""
+        system = clusters(defects, lambda: self.now)
+        nodes = {node.name: node for node in itertools.chain(*system.values())}
+        self.file_names = variables(system | nodes)
         self.file_names |= variables({f"{name}()": each for name, each in functions.items()})
         self.file, self.steps = file, {}
         self.now, self.timeline, self.invariants = 0, None, []
-        self.runs, self.are_runs_judged = [], False
-        self.results, self.invalid_lines = set(), set()
+        self.loads = Loads([*libraries, *file.declarations], self.file_names, lambda: self.now)
+        self.flows, self.history = Flows(self.loads, self.file_names), History(self.loads)
+        self.measures, self.expects_bad_service = Measures(self.loads), False
+        self.results, self.invalid_lines, self.premature_lines = set(), set(), set()
         self.part, self.parts, self.part_of = None, {}, {}
         self.clean_up = []
 
@@ -57,20 +86,26 @@ class Interpreter:
                     self.steps[name.id] = declaration
                 case n.Let(name=name, value=value):
                     self.file_names[name.id] = FileName(value, self.file_names)
-                case n.Scenario(body=body):
-                    self.scenario(body, dict(self.file_names))
+                case n.Cluster(name=name):
+                    self.file_names[name.id] = Variable([])
+                    if name.id in named_clusters(self.file):
+                        self.file_names["web"].value.request("pay")  # Its worker starts.
+                case n.Mock(name=name):
+                    self.file_names[name.id] = Variable(Node(name.id, Mock()))
+                case n.Scenario():
+                    self.scenario(declaration, dict(self.file_names))
 
-    def scenario(self, body, names):
+    def scenario(self, scenario, names):
+        body = scenario.body
         self.parts = {e.title.parts[0]: None for e in body if isinstance(e, n.TitledPart)}
         try:
-            for statement in body:
+            for statement in final_reads_first(body):
                 self.finish(self.line(statement, names))
             self.conclude(self.invariants)
+            self.final_checks(scenario)
         finally:
             self.part, self.timeline, self.invariants = None, None, []
-            for node in self.file_names["store"].value:
-                if not node.running:
-                    node.start()
+            self.heal()
             for block in (each for each in body if isinstance(each, n.AfterScenario)):
                 self.clean_up = [self.try_to_clean(each, names) for each in block.body]
 
@@ -93,7 +128,7 @@ class Interpreter:
 
     def block(self, body, outer_names):
         names = dict(outer_names)
-        for statement in body:
+        for statement in final_reads_first(body):
             yield from self.line(statement, names)
 
     def line(self, statement, names):
@@ -107,9 +142,9 @@ class Interpreter:
     def execute(self, statement, names):
         match statement:
             case n.Let(name=name, value=value):
-                names[name.id] = Variable(evaluate(value, names))
+                names[name.id] = variable(value, names)
             case n.Assign(name=name, value=value):
-                names[name.id].value = evaluate(value, names)
+                vars(names[name.id]).update(vars(variable(value, names)))
             case n.FaultCall(name=name, arguments=arguments):
                 steps = self.steps[name.id]
                 pairs = zip(steps.parameters, arguments, strict=True)
@@ -118,12 +153,11 @@ class Interpreter:
             case n.When(condition=condition, body=body, otherwise=otherwise):
                 holds = is_true(evaluate(condition, names))
                 yield from self.block(body if holds else otherwise or (), names)
-            case n.For(name=name, values=values, body=body):
-                for value in evaluate(values, names):
-                    yield from self.block(body, names | {name.id: Variable(value)})
-            case n.RepeatTimes(times=times, body=body):
-                for _ in range(evaluate(times, names)):
-                    yield from self.block(body, names)
+            case n.For(name=name, values=values):
+                rounds = [names | {name.id: Variable(each)} for each in evaluate(values, names)]
+                yield from self.loop(statement, rounds)
+            case n.RepeatTimes(times=times):
+                yield from self.loop(statement, [names] * evaluate(times, names))
             case n.RepeatUntil():
                 yield from self.repeat_until(statement, names)
             case n.Pick(choices=[only]):
@@ -149,9 +183,23 @@ class Interpreter:
                 self.check(statement, (yield from self.becomes_true(statement, names)))
             case n.Expect(expectation=n.ExpectCondition(condition=condition)):
                 self.check(statement, decide(condition, names))
-            case n.Expect(expectation=n.ExpectMeasure(measure=measure, form=symbol, value=limit)):
-                measured = self.measure(measure.name)
-                self.check(statement, compare(symbol, measured, evaluate(limit, names)))
+            case n.Expect(expectation=n.ExpectMeasure(measure=measure, form=symbol) as it):
+                self.record(statement, self.measure(it, names), self.part)
+                self.expects_bad_service |= symbol == "==" or claims_bad_service(
+                    measure.name, symbol
+                )
+            case n.Expect(expectation=n.ExpectHistory(property="no-lost-writes")):
+                result = yield from self.history.no_write_is_lost(names["web"].value)
+                self.record(statement, result, self.part)
+            case n.Expect(expectation=n.ExpectHistory(property="linearizable")):
+                self.record(statement, self.history.is_linearizable(), self.part)
+            case n.Cluster(name=name, body=[n.Setting(word="set", arguments=[_, first])]):
+                for node in names[name.id].value:
+                    node.process = node.process.restarted(evaluate(first, names))
+            case n.Mark(name=name):
+                self.loads.marks[name.parts[0]] = self.now
+            case n.Heal():
+                self.heal()
             case n.Always() | n.Never():
                 self.watch(statement, names)
             case n.Stays(duration=duration):
@@ -168,6 +216,10 @@ class Interpreter:
                 raise NotImplementedError(statement)
 
     def record(self, statement, result, part):
+        above = self.timeline.faults_above.get(id(statement), ()) if self.timeline else ()
+        if result == "passed" and above and self.now < min(above):
+            result = "inconclusive"
+            self.premature_lines.add(statement.span.line)
         self.results.add((statement.span.line, result))
         if part is not None:
             part.add(result)
@@ -193,6 +245,10 @@ class Interpreter:
             yield
         return holds
 
+    def loop(self, statement, names_of_rounds):
+        rounds = [self.block(statement.body, names) for names in names_of_rounds]
+        yield from all_of(rounds) if statement.together else itertools.chain(*rounds)
+
     def repeat_until(self, loop, names):
         deadline, rounds = self.now + evaluate(loop.within, names), 0
         while (holds := decide(loop.condition, names)) is not True:
@@ -209,52 +265,94 @@ class Interpreter:
 
     def together(self, body, names):
         branches = [(statement, dict(names)) for statement in body]
-        tasks = [self.line(*branch) for branch in branches]
-        advance(tasks)
-        while tasks:
-            yield
-            advance(tasks)
+        yield from all_of([self.line(*branch) for branch in branches])
         for statement, own_names in branches:
             if isinstance(statement, n.Let):
                 names[statement.name.id] = own_names[statement.name.id]
 
     def run_timeline(self, block, names):
+        end = self.now + evaluate(block.duration, names)
         self.timeline, outer_invariants = Timeline(self.now), len(self.invariants)
-        length = evaluate(block.duration, names)
-        if isinstance(block, n.Run):
-            self.add_run(block, length, names)
-        for statement in block.body:
+        for position, statement in enumerate(block.body):
             if isinstance(statement, n.Let):
                 yield from self.line(statement, names)
-            else:
-                self.timeline.tasks.append(self.line(statement, dict(names)))
-        while self.now < self.timeline.start + length:
+                continue
+            self.timeline.tasks.append(self.line(statement, dict(names)))
+            if isinstance(statement, n.Expect | n.Eventually | n.Stays):
+                self.timeline.faults_above[id(statement)] = [
+                    self.now + evaluate(each.when, names)
+                    for each in block.body[:position]
+                    if isinstance(each, n.At) and isinstance(each.body[0], n.Fault)
+                ]
+        requests = self.start_loads(block, end, names) if isinstance(block, n.Run) else []
+        while self.now < end:
             advance(self.timeline.tasks)
+            advance(requests)
             yield
         self.conclude(self.invariants[outer_invariants:])
-        for node in self.timeline.stopped:
-            node.start()
+        for fault in self.timeline.faults:
+            self.heal(fault.node)
+        yield from all_of(requests)
+        if isinstance(block, n.Run):
+            self.loads.runs[-1].faults = self.timeline.faults
         self.timeline = None
 
-    def fault(self, fault, names):
-        node = evaluate(fault.targets[0], names)
-        if fault.kind in ("crash", "stop", "restart"):
-            node.running = False
-            self.observe(is_certain=True)
-            if self.timeline:
-                self.timeline.stopped.append(node)
-        if fault.duration is not None:
-            outage = self.outage(node, self.now + evaluate(fault.duration, names))
+    def start_loads(self, block, end, names):
+        self.loads.runs.append(Run(self.now, end, self.part))
+        tasks = []
+        for name in block.workloads:
+            workload = self.loads.workload(name.id)
+            is_flow = isinstance(workload.operation.action, n.Flow)
+            perform = self.flows.perform if is_flow else self.loads.send
+            rate = evaluate(block.rate, names) if block.rate else workload.rate
+            tasks.append(self.loads.drive(workload, rate, tasks, perform))
+        return tasks
+
+    def fault(self, statement, names):
+        target = evaluate(statement.targets[0], names)
+        (node,) = target if isinstance(target, list) else [target]
+        if statement.kind == "start":
+            self.heal(node)
+            return
+        fault = Fault(statement.kind, node, self.now)
+        self.loads.faults.append(fault)
+        if self.timeline:
+            self.timeline.faults.append(fault)
+        node.running = statement.kind not in ("crash", "stop", "restart")
+        node.is_paused = statement.kind == "pause"
+        node.loses_answers = statement.kind == "partition_one_way"
+        self.observe(is_certain=True)
+        if statement.duration is not None:
+            outage = self.outage(node, self.now + evaluate(statement.duration, names))
             if self.timeline:
                 self.timeline.tasks.append(outage)
             else:
                 yield from outage
-        elif fault.kind in ("start", "restart"):
-            node.start()
+        elif statement.kind == "restart":
+            self.heal(node)
 
     def outage(self, node, end):
         yield from self.later(end)
-        node.start()
+        self.heal(node)
+
+    def heal(self, node=None):
+        for fault in self.loads.faults:
+            if fault.end > self.now and node in (None, fault.node):
+                fault.end = self.now
+                fault.node.heal()
+
+    def measure(self, expectation, names):
+        measured = self.measures.take(expectation.measure, expectation.window, self.part)
+        limit = evaluate(expectation.value, names)
+        return measured.result(expectation.measure.name, expectation.form, limit)
+
+    def final_checks(self, scenario):
+        for step, result, run in self.flows.results(self.measures.limited):
+            self.record(step, result, run.part)
+        if not self.loads.has_recovered():
+            if self.expects_bad_service or any(result == "failed" for _, result in self.results):
+                raise Unspecified
+            self.record(scenario, "failed", None)
 
     def watch(self, statement, names):
         invariant = Invariant(statement, dict(names))
@@ -274,18 +372,3 @@ class Interpreter:
             self.record(invariant.statement, result, self.part_of[id(invariant)])
             if Invalid in invariant.seen:
                 self.invalid_lines.add(invariant.statement.span.line)
-
-    def add_run(self, run, length, names):
-        if self.are_runs_judged:
-            self.runs, self.are_runs_judged = [], False
-        sent = (evaluate(run.rate, names) if run.rate else RATE) * length / 1000
-        self.runs.append((length / 1000, sent, sent * AVAILABILITY[run.workloads[0].id]))
-
-    def measure(self, name):
-        self.are_runs_judged = True
-        seconds, sent, served = map(sum, zip(*self.runs, strict=True))
-        return {
-            "availability": served / sent,
-            "error rate": 1 - served / sent,
-            "throughput": served / seconds,
-        }[name]

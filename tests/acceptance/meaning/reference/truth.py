@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import operator
 from dataclasses import dataclass
+from fractions import Fraction
 
 from .ideal_system import Down, Undecided
 
@@ -29,7 +30,7 @@ class Incomplete(list):
 
 
 def kind(value):
-    return {float: int, Incomplete: list}.get(type(value), type(value))
+    return {float: int, Fraction: int, Incomplete: list}.get(type(value), type(value))
 
 
 def is_true(value):

@@ -1,7 +1,4 @@
-"""A node of the tested system. The reference calls `Counter` directly, and planc over HTTP."""
-
-import asyncio
-import json
+"""A node of counters.plan. The reference calls `Counter` directly, and planc over HTTP."""
 
 DEFECTS = ("forgets", "drops", "doubles", "overflows", "loops")
 PAGES = ([1, 2], [3, 4], [5])
@@ -10,11 +7,19 @@ PAGES = ([1, 2], [3, 4], [5])
 class Counter:
     """The state of one process."""
 
+    is_locked = False
+
     def __init__(self, index, defects, stored=0):
         self.index, self.defects = index, defects
         self.count = 0 if "forgets" in defects else stored
         self.is_sick = False
         self.additions = self.flaky_requests = 0
+
+    def restarted(self, count=None):
+        return Counter(self.index, self.defects, self.count if count is None else count)
+
+    def duration(self, operation):
+        return 0
 
     def status(self):
         overflows = "overflows" in self.defects and self.count > 3
@@ -38,6 +43,10 @@ class Counter:
         owner = {"name": "ann", "admin": True}
         return 200, {"balance": self.count, "owner": owner, "flags": [False], "open": "false"}
 
+    def rows(self):
+        names = ("red", "red", "blue")[: self.count]
+        return 200, [{"id": number, "name": name} for number, name in enumerate(names)]
+
     def page(self, cursor):
         following = (cursor + 1) % len(PAGES)
         is_last = following == 0 and "loops" not in self.defects
@@ -57,26 +66,3 @@ class Counter:
     def flaky(self):
         self.flaky_requests += 1
         return (503, "busy") if self.flaky_requests % 2 else (200, "ok")
-
-
-async def main(node):
-    file = node.data / "count"
-    counter = Counter(node.index, node.planted, int(file.read_text()) if file.exists() else 0)
-
-    class Connection(asyncio.Protocol):
-        def connection_made(self, transport):
-            self.transport, self.received = transport, b""
-
-        def data_received(self, data):
-            *requests, self.received = (self.received + data).split(b"\r\n\r\n")
-            for request in requests:
-                _, operation, *arguments = request.split()[1].decode().split("/")
-                code, value = getattr(counter, operation)(*map(int, arguments))
-                if operation == "add":
-                    file.write_text(str(counter.count))
-                body = json.dumps(value)
-                response = f"HTTP/1.1 {code} -\r\nContent-Length: {len(body)}\r\n\r\n{body}"
-                self.transport.write(response.encode())
-
-    server = await asyncio.get_running_loop().create_server(Connection, node.ip, node.ports["http"])
-    await server.serve_forever()
