@@ -47,7 +47,7 @@ class Operation:
 
     def __str__(self):
         result = repr(self.value) if self.is_ok else self.reply_class
-        return f"#{self.index} {self.name}{self.arguments} at {self.invoked:.3f} s ({result:.60})"
+        return f"#{self.index} {self.name}{self.arguments!s:.60} at {self.invoked:.3f} s ({result:.60})"
 
     @property
     def is_of_subscriber(self):
@@ -84,8 +84,10 @@ class Operation:
 
 
 def _comparable(value):
-    """A service may return the number 7 for the string "7"."""
-    return value if value is None or isinstance(value, str) else json.dumps(value, sort_keys=True)
+    """A service may return the number 7 for "7", and the history shortens the padding of values."""
+    if isinstance(value, str):
+        return value.rstrip("x") if ".x" in value else value
+    return None if value is None else json.dumps(value, sort_keys=True)
 
 
 @dataclass(frozen=True)

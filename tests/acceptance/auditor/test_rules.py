@@ -170,6 +170,11 @@ CASES = {
         | {"history": [*TWO_WRITES, FRESH, STALE | {"extra": {"off_route": True}}]},
         {"tags": []},
     ),
+    "a missing element with padding": (
+        {"text": "expect history is set-total"}
+        | {"history": [operation("add", "1.x", at=1), operation("final_read", at=2, value=[])]},
+        {"history": [operation("add", "1.x", at=1), operation("final_read", at=2, value=["1.xx"])]},
+    ),
     "a read of a failed write": (
         {"text": "expect history is linearizable"}
         | {"history": [operation("write", "k", "1", at=1, error="denied"), STALE]},
