@@ -212,7 +212,7 @@ UNREAD_BALANCE = ExcuseRule(
     "unread balance",
     "`bank-total` leaves out a read that is empty or has a balance that is no number. A replica "
     "may not have the accounts yet.",
-    "`returns` with `or 0`",
+    "a flow that expects the number of accounts",
     "read",
     "the check leaves out {count} without a number for each balance",
 )

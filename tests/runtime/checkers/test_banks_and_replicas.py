@@ -33,6 +33,12 @@ def test_all_reads_add_up_to_the_same() -> None:
     assert torn.data["operations"] == [0, 1]
 
 
+def test_a_read_without_balances_is_an_excuse_once_the_accounts_exist() -> None:
+    early, late = balances(0), balances(6)
+    verdict = run_check("bank-total", early, balances(2, 10, 20), balances(4, 5, 25), late)
+    assert [(each.name, each.count) for each in verdict.excuses] == [("unread balance", 1)]
+
+
 def test_a_total_that_is_given_counts() -> None:
     assert run_check("bank-total", balances(0, 10, 20), total=31).result is Result.FAILED
     assert run_check("bank-total", balances(0, 10, 20), total=30).result is Result.PASSED
