@@ -182,9 +182,10 @@ class _ScenarioChecker:
     def with_workers(self, clusters: list[m.Cluster]) -> list[m.Cluster]:
         """Add the workers for an `explore together`, and report those that do not start."""
         registry = self.resolver.names.registry
-        workers = ScenarioWorkers(clusters, self.file, registry, self.may_get_requests).choose()
+        search = ScenarioWorkers(clusters, self.file, registry, self.may_get_requests)
+        workers = search.choose()
         if not any(isinstance(each, m.ExploreTogether) for each in self.items):
-            for worker in (*workers.certain, *workers.doubtful):
+            for worker in filter(search.is_linked, (*workers.certain, *workers.doubtful)):
                 report_idle_worker(self.problems, self.scenario, worker)
             return clusters
         for worker in workers.doubtful:

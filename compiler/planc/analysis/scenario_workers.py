@@ -65,6 +65,12 @@ class ScenarioWorkers:
                 doubtful.append(worker)
         return Workers(certain, list(found.values()), doubtful)
 
+    def is_linked(self, worker: m.Cluster) -> bool:
+        """Return whether a worker needs a started cluster itself, and not just through a mock."""
+        real = {key: each for key, each in self._registry.items() if each.kind != "mock"}
+        needed = dependencies_of([worker.key], real)
+        return any(isinstance(each, m.Cluster) and self._is_started(each) for each in needed)
+
     def _is_started(self, cluster: m.Cluster) -> bool:
         """An extension, or a scenario's cluster of the same name, replaces a cluster."""
         symbol = self._file.newest(self._registry[cluster.key])

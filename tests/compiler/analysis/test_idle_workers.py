@@ -24,6 +24,8 @@ scenario "s" {{
 """
 USUAL = {"ports": "", "depends": "depends on queues", "line": "", "other": ""}
 OTHER = 'scenario "t" { expect ready(workers) }'
+PARAMETER = 'param target = ""\n env TARGET = "{param.target}"'
+PROXY = f"mock proxy {{ else to queues on port http }}\n{OTHER}"
 
 
 @pytest.mark.parametrize(
@@ -33,6 +35,8 @@ OTHER = 'scenario "t" { expect ready(workers) }'
         ({"other": OTHER}, True),
         ({"ports": "ports metrics 90"}, True),
         ({"depends": ""}, True),
+        ({"depends": "set target = url(queues, http)", "ports": PARAMETER, "other": OTHER}, True),
+        ({"depends": "set target = proxy.url", "ports": PARAMETER, "other": PROXY}, False),
         ({"line": "expect ready(workers)"}, False),
         ({"line": 'allow worker-not-started "the jobs must pile up"'}, False),
         ({"ports": "ports http 80", "other": OTHER}, False),
@@ -42,4 +46,4 @@ OTHER = 'scenario "t" { expect ready(workers) }'
 def test_the_warning(found, parts, warns):
     messages = [each.message for each in found(PLAN.format(**USUAL | parts))]
 
-    assert ["does not start `workers`" in each for each in messages] == [True] * warns
+    assert ["does not start `workers`" in each for each in messages] == [True] * warns, messages
