@@ -47,7 +47,8 @@ class Operation:
 
     def __str__(self):
         result = repr(self.value) if self.is_ok else self.reply_class
-        return f"#{self.index} {self.name}{self.arguments!s:.60} at {self.invoked:.3f} s ({result:.60})"
+        call = f"{self.name}{self.arguments!s:.60}"
+        return f"#{self.index} {call} at {self.invoked:.3f} s ({result:.60})"
 
     @property
     def is_of_subscriber(self):
