@@ -202,9 +202,9 @@ LOST_SUBSCRIBER = ExcuseRule(
 )
 SESSION_EXPIRY = ExcuseRule(
     "session expiry",
-    "With `lease for ... per session`, a lock may pass to another owner without a release, half "
-    "of that time after a fault or the end of its client.",
-    "`lease for` without `per session`",
+    "A lock whose lease belongs to a session may pass to another owner without a release, half "
+    "of the lease after a fault or the end of its client.",
+    "a lease that belongs to the lock",
     "lock",
     "{count} passed to another owner without a release, when the holder's session may have expired",
 )
