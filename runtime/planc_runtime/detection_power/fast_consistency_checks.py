@@ -11,7 +11,6 @@ from planc_runtime.checkers.linearizable.partition import partition_history
 from planc_runtime.checkers.linearizable.result import Violation
 from planc_runtime.checkers.linearizable.search.search import search
 from planc_runtime.checkers.linearizable.unique_values.dispatch import check_without_search
-from planc_runtime.checkers.sequential import Step, orderable
 from planc_runtime.history import History
 
 
@@ -32,6 +31,8 @@ def not_linearizable(history: History, options: Mapping[str, Any], budget: Budge
 
 def not_sequential(history: History, options: Mapping[str, Any], budget: Budget) -> bool:
     """Return whether a history is provably not sequentially consistent."""
+    from planc_runtime.checkers.sequential import Step, orderable
+
     objects = partition_history(history, options)
     if isinstance(objects, str):
         return False

@@ -16,7 +16,6 @@ from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.expr import CallResult, Expr, Field, NamedValue, subexpressions
 from planc_runtime.plan.scope import Disagreement, Missing, Scope
 from planc_runtime.plan.truth import is_true
-from planc_runtime.plan.value_diff import evidence_lines
 from planc_runtime.plan.value_formatting import show
 
 _PER_NODE_HELP = (
@@ -113,6 +112,8 @@ class OnEachNode(Expr):
         """Yield the values of the nodes on which the condition fails, or of all nodes if none
         fails.
         """
+        from planc_runtime.plan.value_diff import evidence_lines
+
         seen: dict[str, list[str]] = {}
         failed = []
         for node in self.nodes:

@@ -9,7 +9,6 @@ from planc_runtime.plan.actions import Action, Step
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expectations import RunExpectation
 from planc_runtime.plan.expr import Expr, Var, describe, subexpressions
-from planc_vocabulary.multiplicities import NEVER
 
 RESULT = "result"
 """The name of the value that an operation returned."""
@@ -61,6 +60,8 @@ class Appears(RunExpectation):
 
     @property
     def never(self) -> bool:
+        from planc_vocabulary.multiplicities import NEVER
+
         return self.times == NEVER
 
     @property

@@ -9,7 +9,6 @@ from urllib.parse import quote_plus
 from planc_runtime.plan.compound_expr import Call, Record
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.value_formatting import as_text
-from planc_vocabulary.form_bodies import BOUNDARY
 
 _IN_QUOTES = str.maketrans({'"': "%22", "\r": "%0D", "\n": "%0A"})
 
@@ -58,6 +57,8 @@ def _quoted(text: str) -> str:
 
 
 def multipart(fields: Any) -> str:
+    from planc_vocabulary.form_bodies import BOUNDARY
+
     parts = [_part(name, value) for name, value in _entries(fields)]
     if any(BOUNDARY in part for part in parts):
         raise ValueError("a field contains the boundary that separates the parts")

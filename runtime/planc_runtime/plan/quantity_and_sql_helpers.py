@@ -8,11 +8,12 @@ from typing import Any
 
 from planc_runtime.plan.compound_expr import text
 from planc_runtime.plan.expr import Expr, var
-from planc_vocabulary.units import parse_quantity
 
 
 def quantity(written: str) -> float:
     """Return the SI value of a quantity as a plain number: `quantity("80ms") == 0.08`."""
+    from planc_vocabulary.units import parse_quantity
+
     return parse_quantity(written)
 
 

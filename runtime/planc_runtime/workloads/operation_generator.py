@@ -20,7 +20,6 @@ from planc_runtime.history.padding_compression import FILL
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.fault_state import FaultReader
-from planc_runtime.workloads.fencing_token_rule import FencingTokens
 from planc_runtime.workloads.key_reservation_rules import ReservedElements, ReservedKeys
 from planc_runtime.workloads.mix import Mix
 from planc_runtime.workloads.nonempty_queue_rule import MIN_BACKLOG, Backlog
@@ -171,6 +170,8 @@ class OperationGenerator:
     ) -> Iterator[Rule]:
         spec = self._spec
         if spec.grants is not None:
+            from planc_runtime.workloads.fencing_token_rule import FencingTokens
+
             yield FencingTokens(spec, spec.grants, self._substitute)
         if load_rules.BACKLOG in spec.rules and Backlog.applies_to(spec):
             # A restart may also follow the load.

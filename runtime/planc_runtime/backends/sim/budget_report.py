@@ -7,7 +7,6 @@ from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 
 from planc_runtime.errors import OverBudget
-from planc_runtime.interfaces.message_summary import summarize_message
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.message_log import MessageLog
@@ -104,6 +103,8 @@ def _busiest_lines(samples: Counter[tuple[str, str]]) -> list[tuple[float, list[
 
 def _busiest_messages(log: MessageLog, since: float) -> list[str]:
     """Group the latest messages by their link and their text, ignoring numbers."""
+    from planc_runtime.interfaces.message_summary import summarize_message
+
     counts: Counter[tuple[str, str, str]] = Counter()
     examples = {}
     for message in log.since(since):

@@ -14,8 +14,6 @@ from dataclasses import dataclass
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.interfaces.message_summary import summarize_message
-
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.network_link import Link
 
@@ -44,6 +42,8 @@ class Message:
         self.arrived = arrived
 
     def as_json(self) -> dict[str, Any]:
+        from planc_runtime.interfaces.message_summary import summarize_message
+
         return {
             "t": round(self.sent, 6),
             "arrived": None if self.arrived is None else round(self.arrived, 6),

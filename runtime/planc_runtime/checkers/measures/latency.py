@@ -16,7 +16,6 @@ from dataclasses import replace
 from heapq import nlargest
 from math import ceil, inf
 
-from planc_runtime.checkers.error_summary import most_common_error
 from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.registry import Part, per_part
@@ -94,6 +93,8 @@ def latency(operations: Sequence[Operation], stat: str, now: float = -inf) -> Me
 
 
 def _lower_bound_reason(unserved: Sequence[Operation], total: int) -> str:
+    from planc_runtime.checkers.error_summary import most_common_error
+
     common, error = most_common_error(unserved)
     count = f"{len(unserved):,} of {plural(total, 'operation')} were not served"
     count = "nothing was served" if len(unserved) == total else count

@@ -10,8 +10,6 @@ from typing import Any
 from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.engine.calls.executor import CallExecutor, NoResponse
-from planc_runtime.engine.calls.rejection_evidence import RejectionEvidence
-from planc_runtime.engine.calls.unsent_call_detection import NOT_FOUND, why_unsent
 from planc_runtime.engine.clients.not_found_tracker import is_not_found
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.errors import StepFailed
@@ -37,6 +35,9 @@ async def ending_of(
     mortal: bool = False,
 ) -> CallOutcome:
     """Make a call and return its outcome. A call that cannot be sent has an outcome too."""
+    from planc_runtime.engine.calls.rejection_evidence import RejectionEvidence
+    from planc_runtime.engine.calls.unsent_call_detection import NOT_FOUND, why_unsent
+
     first, *rest = step.arguments
     origin = step.options.get("origin")
     evidence = RejectionEvidence(topology, faults, mocks, steps.now(), origin is not None)

@@ -30,7 +30,6 @@ from planc_runtime.workloads.operation_rules import (
     reversed_transfer,
     with_key,
 )
-from planc_runtime.workloads.session_read_rule import SessionReads
 from planc_runtime.workloads.spec import (
     IN_TURN,
     LoadSpec,
@@ -142,6 +141,8 @@ class BurstGenerator(OperationGenerator):
         if bursts is not None and VisibleDeletes.applies_to(spec, bursts):
             yield TimelyDeletes(self._substitute) if bursts.postpones_deletes else VisibleDeletes()
         if self.rereads:
+            from planc_runtime.workloads.session_read_rule import SessionReads
+
             yield SessionReads()
         if faults is None:
             return

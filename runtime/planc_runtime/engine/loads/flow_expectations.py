@@ -13,7 +13,6 @@ from dataclasses import replace
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.engine.clients.flow_remainder import can_be_examined
-from planc_runtime.engine.overload.prompt_errors import prompt_errors
 from planc_runtime.engine.state.fault_periods import Period, fault_periods, overlaps_any
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.http_not_found import nameless_404s
@@ -89,6 +88,8 @@ def flow_verdict(
     is_limited: IsLimited,
 ) -> Verdict:
     """Return the verdict on one `expect` of a flow, over some flows among the operations."""
+    from planc_runtime.engine.overload.prompt_errors import prompt_errors
+
     wanted = describe(check.condition)
     flow = workload.client.operations[name].action
     assert isinstance(flow, Flow)

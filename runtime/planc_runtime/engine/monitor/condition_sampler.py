@@ -41,7 +41,6 @@ from planc_runtime.plan.scope import (
     WrongItems,
 )
 from planc_runtime.plan.truth import describe_left_out, is_true
-from planc_runtime.plan.value_diff import evidence_lines
 from planc_runtime.plan.value_formatting import show
 
 
@@ -243,6 +242,8 @@ def _evaluated(condition: Any, scope: Scope) -> tuple[bool | None, Missing | Non
 
 
 def _observed_values(condition: Any, scope: Scope) -> list[str]:
+    from planc_runtime.plan.value_diff import evidence_lines
+
     if not isinstance(condition, Expr):
         return [f"the condition is {show(condition)}"]
     try:

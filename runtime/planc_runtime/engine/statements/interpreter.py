@@ -24,7 +24,6 @@ from planc_runtime.engine.statements.first_start import faults_at_first_start
 from planc_runtime.engine.statements.run_block import Block, BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.step_runner import StepRunner
-from planc_runtime.engine.statements.titled_parts import running_part
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.history.verdict import Concern, Result, Verdict
@@ -153,6 +152,8 @@ class Interpreter:
         return self._blocks.block((), seconds, None)
 
     def part(self, title: str) -> AbstractAsyncContextManager[None]:
+        from planc_runtime.engine.statements.titled_parts import running_part
+
         return running_part(self._recorder, self._blocks.phases, title, caller_location())
 
     def after_scenario(self, action: Action, *, needs: Sequence[Variable] = ()) -> None:

@@ -15,7 +15,6 @@ from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
-from planc_runtime.engine.calls.unsent_call_detection import why_unsent
 from planc_runtime.engine.clients.not_found_tracker import is_not_found
 from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.loads.operation_proof import OperationProof
@@ -216,6 +215,8 @@ class StepRunner:
         return MultiNodeResult(None, None, step.location, answers)
 
     async def _request_one(self, step: Step, *, must: bool) -> Expr:
+        from planc_runtime.engine.calls.unsent_call_detection import why_unsent
+
         first, *rest = step.arguments
         if step.kind == "exec":
             result, latency, quote = await self._executor.exec(first, step.options["on"], must=must)

@@ -25,7 +25,6 @@ from planc_runtime.plan.expr import (
     value_of,
 )
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.loop_items import loop_items
 from planc_runtime.plan.node_targets import AnyOf, InRole, NodeGroup, OneNode
 from planc_runtime.plan.nodeset import NodeSet, NodeView
 from planc_runtime.plan.scope import Missing, Scope, WrongItems
@@ -56,6 +55,8 @@ class ValueTaker:
 
     async def items(self, values: Any) -> Sequence[Any]:
         """Return the values of a `for`."""
+        from planc_runtime.plan.loop_items import loop_items
+
         await self.starting.wait_for(values)
         await self.context.refresh(values)
         with self.context.executing(describe(values)):

@@ -12,7 +12,6 @@ from typing import Any
 from weakref import WeakValueDictionary
 
 from planc_host.program_lookup import import_advice, install_module
-from planc_runtime.clients.user_exception_formatting import describe_exception, user_code_location
 from planc_runtime.errors import CannotRun, NotInstalled, PlancError, UserCodeFailed
 
 _modules: WeakValueDictionary[tuple[str, tuple[Path, ...]], ModuleType] = WeakValueDictionary()
@@ -65,6 +64,11 @@ def error_for(reference: str, error: Exception) -> PlancError:
     """Translate an exception of a user function into the error that the scenario reports."""
     from unittest import SkipTest  # Imported late, because it would slow down each start.
 
+    from planc_runtime.clients.user_exception_formatting import (
+        describe_exception,
+        user_code_location,
+    )
+
     if isinstance(error, SkipTest):
         return NotInstalled(str(error), help="")
     if isinstance(error, AssertionError):
@@ -109,6 +113,8 @@ def _import(name: str, folders: Sequence[Path]) -> ModuleType:
 
 
 def _import_failure(name: str, error: BaseException) -> str:
+    from planc_runtime.clients.user_exception_formatting import describe_exception
+
     return f"the module {name!r} cannot be imported: {describe_exception(error)}"
 
 

@@ -36,7 +36,6 @@ from planc_runtime.engine.verdicts.fault_evidence_checks import (
 )
 from planc_runtime.engine.verdicts.history_checker_runner import run_checker
 from planc_runtime.engine.verdicts.lock_lease_annotation import Leases, as_doubt_about_sessions
-from planc_runtime.engine.verdicts.own_models import as_client_operations
 from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark, shared_history
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
@@ -301,6 +300,8 @@ class HistoryChecks:
         if model is None or not _has_own_model(wanted):
             return self.check(prop, history, {} if model is None else {"model": model})
         if prop not in NEED_FINAL_READS:
+            from planc_runtime.engine.verdicts.own_models import as_client_operations
+
             history = as_client_operations(history, self.phases.workloads)
         verdict = await self.user_code.check_history(prop, history, model, self.user_code.folders())
         if verdict is not None:

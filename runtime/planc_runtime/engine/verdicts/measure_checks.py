@@ -23,7 +23,6 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.verdicts.measure_excuses import covered_operations, with_excuses
 from planc_runtime.engine.verdicts.measured_runs import runs_of
 from planc_runtime.engine.verdicts.outage_claims import (
     CLAIMS_ERRORS,
@@ -247,6 +246,8 @@ class MeasureChecks:
         self, check: Check, wanted: Measure, window: Window | None, name: str = ""
     ) -> Verdict:
         """Return the verdict of a check, with what a busy host or an excuse has to do with it."""
+        from planc_runtime.engine.verdicts.measure_excuses import covered_operations, with_excuses
+
         verdict = self.overload_check.check_with_correction(check, name)
         if wanted.target is not None or "value" not in verdict.data:
             return verdict

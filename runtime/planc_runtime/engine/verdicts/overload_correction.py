@@ -23,7 +23,6 @@ from dataclasses import dataclass, replace
 from planc_runtime.engine.overload.cpu_waits import PERIOD, CpuWaits
 from planc_runtime.engine.overload.detector import OVERLOAD_SHARE, OverloadMonitor
 from planc_runtime.engine.overload.patience import MAX_FACTOR
-from planc_runtime.engine.overload.prompt_errors import prompt_errors
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.verdicts.workload_timeline_and_history import timeline_of
 from planc_runtime.history.history import History
@@ -188,6 +187,8 @@ class OverloadCheck:
 
     def _is_more_than_slow(self, failure: Verdict, check: Check, measure: str) -> bool:
         """Return whether missing data or prompt errors cause a failure by themselves."""
+        from planc_runtime.engine.overload.prompt_errors import prompt_errors
+
         if measure in MEASURES_BY_LABEL and MEASURES_BY_LABEL[measure].of_data:
             is_still_stale = failure.data.get("bounds", (0.0, 0.0))[1] is None
             corrected = _LostTimeCorrection(self.overload)

@@ -22,13 +22,6 @@ from planc_runtime.checkers.linearizable.unique_values.element_lifetime_interval
     Lifetime,
 )
 from planc_runtime.checkers.linearizable.unique_values.empty_dequeue_check import invalid_empty_take
-from planc_runtime.checkers.linearizable.unique_values.indeterminate_pops import (
-    can_be_nested,
-    deadlines,
-    never_popped,
-)
-from planc_runtime.checkers.linearizable.unique_values.queue import overtaken, overtook_unseen
-from planc_runtime.checkers.linearizable.unique_values.stack_nesting import find_unnestable
 from planc_runtime.history import Operation, Outcome
 
 _VERBS = {"queue": ("enqueue", "dequeue"), "stack": ("push", "pop")}
@@ -132,6 +125,8 @@ def moments(operations: Sequence[Operation]) -> tuple[Sequence[float], Sequence[
 
 
 def _queue_in_order(container: _Container) -> bool:
+    from planc_runtime.checkers.linearizable.unique_values.queue import overtaken, overtook_unseen
+
     lifetimes, unknown_starts = _valid_lifetimes(container), sorted(container.unknown_starts)
     return (
         lifetimes is not None
@@ -142,6 +137,13 @@ def _queue_in_order(container: _Container) -> bool:
 
 
 def _stack_in_order(container: _Container) -> bool:
+    from planc_runtime.checkers.linearizable.unique_values.indeterminate_pops import (
+        can_be_nested,
+        deadlines,
+        never_popped,
+    )
+    from planc_runtime.checkers.linearizable.unique_values.stack_nesting import find_unnestable
+
     lifetimes, unknown_starts = _valid_lifetimes(container), sorted(container.unknown_starts)
     if lifetimes is None:
         return False

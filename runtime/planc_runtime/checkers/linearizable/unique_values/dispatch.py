@@ -11,11 +11,6 @@ from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.container_models import Element, List, Queue, Set, Stack
 from planc_runtime.checkers.linearizable.models import Model, Register
 from planc_runtime.checkers.linearizable.result import CheckResult
-from planc_runtime.checkers.linearizable.unique_values.grow_only import (
-    check_growing_set,
-    check_unique_list,
-)
-from planc_runtime.checkers.linearizable.unique_values.queue import check_unique_messages
 from planc_runtime.checkers.linearizable.unique_values.register import (
     check_unique_values,
     find_unwritten_value,
@@ -35,6 +30,10 @@ def check_without_search(
                 name, certain, writers
             )
         case Queue():
+            from planc_runtime.checkers.linearizable.unique_values.queue import (
+                check_unique_messages,
+            )
+
             return check_unique_messages(name, calls)
         case Stack():
             from planc_runtime.checkers.linearizable.unique_values.stack import check_unique_pushes
@@ -45,8 +44,16 @@ def check_without_search(
 
             return check_element(name, calls)
         case Set():
+            from planc_runtime.checkers.linearizable.unique_values.grow_only import (
+                check_growing_set,
+            )
+
             return check_growing_set(name, calls)
         case List():
+            from planc_runtime.checkers.linearizable.unique_values.grow_only import (
+                check_unique_list,
+            )
+
             return check_unique_list(name, calls)
         case _:
             return None
