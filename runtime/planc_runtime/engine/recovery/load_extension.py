@@ -1,7 +1,7 @@
 """Extension of the loads of a scenario with the tag `serves-again`, which hunts write.
 
 A workload runs on in short bursts until each of its operations works. Unlike probes, the bursts
-are in the history, so the checks that follow them in a hunt know what they have written.
+are part of the load, so the checks that follow them in a hunt know what they have written.
 """
 
 from __future__ import annotations
