@@ -340,7 +340,7 @@ def placeholder_function(index: dict[str, Any], row: dict[str, Any]) -> Callable
 
 def _import(path: Path, usual_path: Path) -> ModuleType:
     # Plug-ins order tests by this name, so it must be the same in each worker of xdist.
-    # That rules out `hash` and `path`, which may be a worker's own temporary folder.
+    # That rules out `hash` and `path`, which may be an xdist worker's own temporary folder.
     name = f"planc_plans.{path.stem}_{sha256(bytes(usual_path)).hexdigest()[:12]}"
     spec = importlib.util.spec_from_file_location(name, path)
     if spec is None or spec.loader is None:

@@ -140,7 +140,7 @@ NEVER_WORKED = Exemption(
 )
 USED_UP = Exemption(
     "used up",
-    "A control run without faults ends in the same refusal.",
+    "A comparison run without faults ends in the same refusal.",
     "the load ends in the same refusal without a fault, as with a quota that is used up",
     Scope.OPERATION,
     _LOADS,

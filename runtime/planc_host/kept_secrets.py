@@ -34,7 +34,7 @@ def kept_secrets(root: Path) -> dict[str, str]:
 
 
 def export_kept_secrets(root: Path) -> None:
-    """Set a project's variables in place of another's. Workers and Compose files need them too."""
+    """Set a project's variables in place of another's. Subprocesses and Compose need them too."""
     while _exported:
         name, value = _exported.popitem()
         if os.environ.get(name) == value:

@@ -48,15 +48,15 @@ def pytest_configure(config: pytest.Config) -> None:
     if request.watchdog_fd is None:
         return
     # A pytest-xdist worker inherits the options but not the descriptors. Its controller stops it.
-    is_worker = hasattr(config, "workerinput")
+    is_xdist_worker = hasattr(config, "workerinput")
     if sys.platform == "linux":
         from planc_host.system_calls import parent_death
 
-        if is_worker:
+        if is_xdist_worker:
             parent_death.die_soon_after_parent()
         else:
             parent_death.die_soon_after_close(request.watchdog_fd)
-    if is_worker:
+    if is_xdist_worker:
         return
     if request.lock_fd is not None:
         # The session keeps the lock if the runner dies, but nodes must not inherit it.

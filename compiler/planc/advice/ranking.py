@@ -153,8 +153,10 @@ def _fit(
             ignored.append(phrase.text)
     missing = form.words - provided
     # An amount that few faults take can replace one word: `throttle n1 to 20%`.
-    telling = {each.kind for each in values} & AMOUNTS & set(form.slots) - {"duration", "number"}
-    is_excused = form.is_fault and telling and len(missing) == 1 and provided
+    distinctive = (
+        {each.kind for each in values} & AMOUNTS & set(form.slots) - {"duration", "number"}
+    )
+    is_excused = form.is_fault and distinctive and len(missing) == 1 and provided
     if (missing and not is_excused) or len(ignored) > _MAX_IGNORED:
         return None
     slots = Slots(form, values, names)

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from planc.cli.arguments import require_opt_in
-from planc.cli.run_options import has_workers
+from planc.cli.run_options import has_xdist_workers
 from planc.errors import UsageError
 
 if TYPE_CHECKING:
@@ -60,7 +60,7 @@ def reject_conflicts(options: argparse.Namespace) -> None:
         )
     if options.n:
         _require_xdist()
-    if options.pdb and has_workers(options):
+    if options.pdb and has_xdist_workers(options):
         raise UsageError("several processes cannot share a debugger", "leave out `-n`")
     if options.watch and options.check_determinism:
         raise UsageError(

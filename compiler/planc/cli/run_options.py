@@ -233,7 +233,7 @@ def _add_results(parser: Parser) -> None:
     parser.output_format("diagnostics; json adds the results")
 
 
-def has_workers(options: argparse.Namespace) -> bool:
+def has_xdist_workers(options: argparse.Namespace) -> bool:
     """Return whether pytest-xdist runs the scenarios. One at a time, they need no worker."""
     return options.n not in (None, "0", "1")
 
@@ -242,7 +242,7 @@ def pytest_options(options: argparse.Namespace) -> list[str]:
     pytest_args = [
         part for name in "km" if (value := getattr(options, name)) for part in (f"-{name}", value)
     ]
-    pytest_args += ["-n", options.n if has_workers(options) else "0"] if options.n else []
+    pytest_args += ["-n", options.n if has_xdist_workers(options) else "0"] if options.n else []
     pytest_args += ["-x"] if options.x else []
     return [*pytest_args, "--pdb"] if options.pdb else pytest_args
 

@@ -120,8 +120,11 @@ def check_keyword(word: str, value: Any) -> Any:
     is_valid, expected = _validator_for(word)
     if not is_valid(value):
         raise BadSchema(f"`{word}` in a schema must be {expected}, not {value!r}")
-    for pattern in [value] if word == "pattern" else value if "pattern" in word else ():
-        matcher(str(pattern))
+    if word == "pattern":
+        matcher(str(value))
+    elif "pattern" in word:
+        for pattern in value:
+            matcher(str(pattern))
     if word == "discriminator":
         return {"propertyName": value["propertyName"] if isinstance(value, Mapping) else value}
     if word in ("required", "type") and isinstance(value, list | tuple):

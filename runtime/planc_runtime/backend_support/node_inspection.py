@@ -1,6 +1,6 @@
 """Inspection of a node's processes and files, by the paths that the node itself uses.
 
-The functions need the privileges of the node's user. A worker process reaches them through
+The functions need the privileges of the node's user. A Python process reaches them through
 `node_inspector`. They import no third-party package, because they may run in the netns server.
 
 An SQLite file is copied with its log or journal, until the file is the same before and after.

@@ -1,4 +1,4 @@
-"""Client through which a worker process inspects a node; see `node_inspection`.
+"""Client through which a Python process inspects a node; see `node_inspection`.
 
 The files of a container may belong to any user, and its pid changes with each start. The backend
 therefore answers for it on a socket. Any other node is inspected directly.

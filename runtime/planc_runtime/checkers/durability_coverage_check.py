@@ -100,10 +100,12 @@ class Evidence:
         before = fault.start if fault.restarts and self._first <= fault.start else _end(fault)
         after = fault.end if healed and fault.end is not None else fault.start
         # A deletion that persists counts as evidence only if no other data remains.
-        emptied = not any(w.observed >= after for w in self._witnesses)
+        witnesses = self._witnesses
+        if not any(w.observed >= after for w in witnesses):
+            witnesses = [*witnesses, *self._deletions]
         return any(
             w.acknowledged <= before and w.observed >= (fault.start if w.consumed else after)
-            for w in (*self._witnesses, *(self._deletions if emptied else ()))
+            for w in witnesses
         ) or any(
             _was_counted(tally, read, before, reset=fault.restarts)
             for tally, reads in self._counters

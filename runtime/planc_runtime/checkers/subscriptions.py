@@ -98,9 +98,11 @@ class Subscription:
     def skipped(self) -> list[Write]:
         """Return the undelivered writes that are not owed only because it had to connect again."""
         begun = self.connections[0].invoked + REGISTRATION if self.connections else inf
+        if begun >= self.since:
+            return []
         return [
             write
-            for write in (self.owed(begun) if begun < self.since else ())
+            for write in self.owed(begun)
             if write.operation.invoked < self.since and write.message not in self.deliveries
         ]
 

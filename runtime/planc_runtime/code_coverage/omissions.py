@@ -61,7 +61,9 @@ def of_node(
     # Shells and other wrappers are of no interest if the node's real program is known.
     named = own if own or measured else [each for each in missing if each.language][-1:]
     if not errors:
-        for program in named or ([] if measured else missing[-1:]):
+        if not (named or measured):
+            named = missing[-1:]
+        for program in named:
             if program not in lost:
                 yield omission(OmissionKind.NOT_MEASURED, _why_not(program, node), program)
     for loss in dict.fromkeys(journal.losses):

@@ -192,7 +192,9 @@ async def _resolve(
     subjects = (targets if at.subject is None else found).sides[0]
     if mocks := [each.name for each in subjects if each.is_mock]:
         raise Missing(f"the mock {mocks[0]} makes no steps that planc can see")
-    peers = frozenset(each.machine for each in (() if at.peer is None else found.sides[-1]))
+    peers = frozenset[str]()
+    if at.peer is not None:
+        peers = frozenset(each.machine for each in found.sides[-1])
     label, occurrence = str(found.amounts["label"]), int(found.amounts["occurrence"])
     patterns = (StepPattern(node.machine, at.verb, label, peers) for node in subjects)
     return subjects, [Trigger(at.moment, pattern, occurrence) for pattern in patterns]

@@ -203,7 +203,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         config.hook.pytest_deselected(items=[item for item in items if item not in kept])
         items[:] = matching
     if hasattr(config, "workerinput") and request_of(config, config.rootpath).backend != "sim":
-        # Exclusive scenarios run last, so that workers do not wait for each other repeatedly.
+        # Exclusive scenarios run last, so that xdist workers seldom wait for each other.
         items.sort(key=lambda item: item.get_closest_marker(EXCLUSIVE) is not None)
 
 

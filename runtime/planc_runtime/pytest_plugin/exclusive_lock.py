@@ -2,8 +2,8 @@
 `exclusive`.
 
 A scenario that measures speed in real time would otherwise measure its neighbours too. This is a
-readers-writer lock on two files, so it works across the workers of one run and across the runs of
-`planc mutate`, and it is released when its process exits.
+readers-writer lock on two files, so it works across the xdist workers of one run and across the
+runs of `planc mutate`, and it is released when its process exits.
 """
 
 from __future__ import annotations

@@ -37,7 +37,7 @@ from planc_runtime.pytest_plugin.session import (
     Session,
     names_backend,
     request_of,
-    shared_folder_of_workers,
+    shared_folder_of_xdist,
 )
 from planc_vocabulary.controls.argument_parser import SURVEY
 
@@ -203,7 +203,7 @@ def _run_in_turn(
     return run_in_turn(
         *scenario,
         root=config.invocation_params.dir if is_started_by_planc(config) else config.rootpath,
-        shared=request_of(config).shared_folder or shared_folder_of_workers(config),
+        shared=request_of(config).shared_folder or shared_folder_of_xdist(config),
         exclusive=item.get_closest_marker(EXCLUSIVE) is not None,
     )[0]
 

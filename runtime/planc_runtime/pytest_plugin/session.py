@@ -80,7 +80,7 @@ def names_backend(config: pytest.Config) -> bool:
     return config.option.planc_backend is not None
 
 
-def shared_folder_of_workers(config: pytest.Config) -> str | None:
+def shared_folder_of_xdist(config: pytest.Config) -> str | None:
     """Return the `SharedFolder` of pytest-xdist's workers, if this is one on the same host."""
     folder = getattr(config, "workerinput", {}).get(_SHARED)
     return str(folder) if folder and os.path.isdir(folder) else None
@@ -92,10 +92,10 @@ class Session:
     def __init__(self, config: pytest.Config) -> None:
         self._config = config
         config.add_cleanup(settings_of.cache_clear)
-        self._is_worker = hasattr(config, "workerinput")
+        self._is_xdist_worker = hasattr(config, "workerinput")
         own_id = getattr(config, "workerinput", {}).get("testrunuid", os.urandom(8).hex())
         self.run_id: str = self._request.run_id or own_id
-        """The same in all workers of one session."""
+        """The same in all xdist workers of one session."""
         self._progress_file: IO[str] | None = None
         self.relay: Callable[[str], None] | None = None
         """Takes the progress lines in a fork, because those of two writers could mix."""
@@ -136,7 +136,7 @@ class Session:
             self._filter_terminal()
 
     def pytest_sessionstart(self) -> None:
-        if not self._is_worker and TERMINAL_VARIABLE in os.environ:
+        if not self._is_xdist_worker and TERMINAL_VARIABLE in os.environ:
             from planc_runtime.debugger import DebuggerState
 
             DebuggerState.request_terminal = lambda: self._emit(
@@ -211,7 +211,7 @@ class Session:
     def pytest_runtestloop(self, session: pytest.Session) -> Generator[None, object, object]:
         """Begin the run only if it will take place, because that removes earlier results."""
         stops = session.testsfailed and not self._config.option.continue_on_collection_errors
-        if not self._is_worker and not stops:
+        if not self._is_xdist_worker and not stops:
             self._begin()
         return (yield)
 
@@ -248,7 +248,7 @@ class Session:
         path = Path(tempfile.gettempdir(), f"planc-collected-{os.urandom(8).hex()}.json")
         node.workerinput[_COLLECTED] = str(path)
         self._config.add_cleanup(lambda: path.unlink(missing_ok=True))
-        # Only the workers will see which projects have plans, and what their backends are.
+        # Only the xdist workers will see which projects have plans, and their backends.
         is_simulated = names_backend(self._config) and self._request.backend == "sim"
         if node.workerinput["workercount"] > 1 and not is_simulated:
             node.workerinput[_SHARED] = self._shared_folder
@@ -256,13 +256,13 @@ class Session:
     @property
     def setup_copies(self) -> Path:
         """A folder that all processes of the run share, and that is removed with it."""
-        shared = self._request.shared_folder or shared_folder_of_workers(self._config)
+        shared = self._request.shared_folder or shared_folder_of_xdist(self._config)
         return Path(shared or self._shared_folder, "setups")
 
     @property
     def failed_systems(self) -> Path:
         """A folder of this session alone, because each trial of a hunt is meant to fail."""
-        return Path(shared_folder_of_workers(self._config) or self._shared_folder, "failed")
+        return Path(shared_folder_of_xdist(self._config) or self._shared_folder, "failed")
 
     @property
     def broken_loads(self) -> Path:
@@ -278,7 +278,7 @@ class Session:
 
     @pytest.hookimpl(optionalhook=True)
     def pytest_xdist_node_collection_finished(self, node: Any) -> None:
-        """Begin the run with the scenarios that the first worker collected."""
+        """Begin the run with the scenarios that the first xdist worker collected."""
         path = Path(node.workerinput[_COLLECTED])
         try:
             rows = json.loads(path.read_text(encoding="utf-8"))
@@ -362,10 +362,10 @@ class Session:
     def _lock(self, reports: Path) -> None:
         """Lock a report directory, or switch to a side directory if another run holds it."""
         # The workers of pytest-xdist already have the path, so it can no longer change.
-        has_workers = self._config.getoption("dist", "no") != "no"
+        has_xdist_workers = self._config.getoption("dist", "no") != "no"
         # The next write reports a directory that is not writable.
         with suppress(OSError):
-            directory = ReportDir.alone(reports) if has_workers else ReportDir.take(reports)
+            directory = ReportDir.alone(reports) if has_xdist_workers else ReportDir.take(reports)
             if directory is None:
                 pytest.exit(
                     f"another run is writing to {reports}\n"
@@ -402,7 +402,7 @@ class Session:
 
     def _on_event(self, node_id: str, event: dict[str, Any]) -> None:
         if (message := progress_messages.of_event(node_id, event)) is not None:
-            (self._emit_from_worker if self._is_worker else self._emit)(message)
+            (self._emit_from_xdist_worker if self._is_xdist_worker else self._emit)(message)
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(self) -> Generator[None, pytest.TestReport, pytest.TestReport]:
@@ -538,7 +538,7 @@ class Session:
     def _emit(self, message: progress_messages.ProgressLine) -> None:
         self.write_line(progress_messages.encode(message))
 
-    def _emit_from_worker(self, message: progress_messages.ProgressLine) -> None:
+    def _emit_from_xdist_worker(self, message: progress_messages.ProgressLine) -> None:
         """Write to the controller's file, because pytest-xdist forwards only the ends of tests."""
         folder, _, number = str(target := self._request.progress).rpartition("/")
         if folder == "/dev/fd":
@@ -553,7 +553,7 @@ class Session:
     def write_line(self, line: str) -> None:
         """Write and flush a progress line. A reader that has gone away must not end the run."""
         target = self._request.progress
-        if target is None or self._is_worker:
+        if target is None or self._is_xdist_worker:
             return
         if self.relay is not None:
             self.relay(line)

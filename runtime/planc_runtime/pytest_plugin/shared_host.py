@@ -1,6 +1,6 @@
 """The guard of shared files for scenarios that separate processes run at the same time.
 
-Those are the workers of `-n`, and the sessions of `planc hunt` and `planc mutate`. No scheduler
+Those are the xdist workers, and the sessions of `planc hunt` and `planc mutate`. No scheduler
 knows all of them, so each takes a seat in a folder that they share. For example, a scenario whose
 node opens `data.db` in the project is stopped before that, and repeats itself when the others have
 ended. The runs of its plan then take turns, until one of them has not needed the host.

@@ -29,7 +29,7 @@ class CoverageTable:
 def coverage_table(coverage: RunCoverage, gates: GateResults | None) -> CoverageTable:
     """Divide the coverage among the components of the gates, or else among folders."""
     total = coverage.total
-    gated = [each.component for each in (gates.gates if gates else ()) if each.component]
+    gated = [each.component for each in gates.gates if each.component] if gates else []
     names = gated or total.default_components()
     plans = coverage.plans if len(coverage.plans) > 1 else {}
     by_plan = [each.by_component(names) for each in plans.values()]

@@ -17,11 +17,11 @@ from planc_runtime.optional.backends.local.backend import LocalBackend
 
 async def main(world: Any) -> None:
     node_supervisors = await cluster(world, random.Random(sys.argv[2]))
-    control = world._control
+    supervisor = world._supervisor
     node = world._nodes["plain"].incarnation.started.result().pid
     who = {
-        "reaper": control.reaper_pid,
-        "supervisor": control.supervisor_pid,
+        "reaper": supervisor.reaper_pid,
+        "supervisor": supervisor.supervisor_pid,
         "node-supervisor": node_supervisors[2],
     }
     print(json.dumps({**who, "node": node}), flush=True)

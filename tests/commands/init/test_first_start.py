@@ -28,7 +28,7 @@ def test_only_an_idle_listener_ends_the_first_attempt_early(
     monkeypatch.setattr(first_start, "time", clock)
     monkeypatch.setattr(first_start, "NodeNetworks", lambda _: networks)
     file = tmp_path / "order"
-    file.write_bytes(pickle.dumps(first_start.Order(["web"], is_last_attempt)))
+    file.write_bytes(pickle.dumps(first_start.PortSearch(["web"], is_last_attempt)))
 
     assert not first_start.observe(str(file), [])
 
@@ -49,7 +49,7 @@ def test_the_service_is_awaited_although_a_worker_answers_first(tmp_path, monkey
         lambda _, entry_point: (first_start.OpenPort(entry_point.port, "/", 200), True),
     )
     file = tmp_path / "order"
-    file.write_bytes(pickle.dumps(first_start.Order(["web", "worker"], False)))
+    file.write_bytes(pickle.dumps(first_start.PortSearch(["web", "worker"], False)))
 
     assert first_start.observe(str(file), [], [])
 

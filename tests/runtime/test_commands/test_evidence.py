@@ -13,7 +13,7 @@ from tests.support.running import ran
 
 from planc.cli.main import main
 from planc_runtime.optional.linux.detection import network_mode
-from planc_runtime.optional.suites import control
+from planc_runtime.optional.suites import blind_passes
 from planc_runtime.optional.suites import recovery as commands
 from support import launch
 
@@ -36,7 +36,7 @@ def _namespaces():
 @pytest.fixture(autouse=True)
 def _long_margin(monkeypatch):
     """A command that a stalled host delays must not seem to retry against the stub."""
-    monkeypatch.setattr(control, "_MARGIN", 60.0)
+    monkeypatch.setattr(blind_passes, "_MARGIN", 60.0)
 
 
 def plan(command, body, settings="", more=""):
@@ -46,7 +46,9 @@ def plan(command, body, settings="", more=""):
 
 def judge(project, verdict, text, command, *parts, **options):
     # A command that does retry uses up the whole margin.
-    with mock.patch.object(control, "_MARGIN", 1.0 if "retries" in command else control._MARGIN):
+    with mock.patch.object(
+        blind_passes, "_MARGIN", 1.0 if "retries" in command else blind_passes._MARGIN
+    ):
         [summary] = ran(project, plan(command, *parts), **{"on": "local", **options})
     assert summary.verdict == verdict, summary.because
     assert text in "".join((summary.because, *summary.caveats, *summary.remarks))

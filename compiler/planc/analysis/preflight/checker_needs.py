@@ -97,8 +97,8 @@ def _with_steps(client: m.Client, names: Sequence[str]) -> list[m.Operation]:
     """Return some operations, or all, and those that their flows call."""
     wanted = list(names or (each.name for each in client.operations))
     for name in wanted:
-        operation = client.operation(name)
-        wanted += [each for each in (operation.calls if operation else ()) if each not in wanted]
+        if operation := client.operation(name):
+            wanted += [each for each in operation.calls if each not in wanted]
     return [each for each in client.operations if each.name in wanted]
 
 

@@ -46,7 +46,7 @@ def show_run(
     transcript: Transcript,
 ) -> None:
     """Print the rest of the transcript, the totals and the paths of the reports."""
-    # Parallel workers finish scenarios in any order.
+    # Parallel xdist workers finish scenarios in any order.
     outcomes = sorted(result.outcomes, key=lambda each: (each.plan, line_number(each.line)))
     if not outcomes:
         return

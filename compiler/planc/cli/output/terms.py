@@ -10,7 +10,7 @@ _MEANINGS = {
     "xfailed": "only a known bug showed, which the plan marks with `xfail`",
     "stress run": "a run of the scenario that sends its load in bursts, to provoke races",
     "declared run": "a run of the scenario that sends its load as the plan declares it",
-    "control run": "a run of the scenario without its faults",
+    "comparison run": "a run of the scenario without its faults or its planted bug",
     "clump": "a burst of requests that are sent at the same moment",
     "flow": "a client operation that consists of several requests",
     "probe": "a request that planc adds to see whether a node works",

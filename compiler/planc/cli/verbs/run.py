@@ -26,7 +26,7 @@ from planc.cli.output.shrink_hint import shrink_hints
 from planc.cli.output.transcript import Transcript
 from planc.cli.run_option_conflicts import ignored_options, reject_conflicts, reject_job_conflicts
 from planc.cli.run_options import (
-    has_workers,
+    has_xdist_workers,
     pytest_options,
     real_time_concurrency,
     run_parser,
@@ -516,7 +516,7 @@ def _watch(
         return not result.interrupted
 
     # The workers of pytest-xdist are new processes, so a fork server would not speed them up.
-    forks = not has_workers(options)
+    forks = not has_xdist_workers(options)
     with Executor(TEST, project.root, forks=forks, terminal=_terminal(options)) as executor:
         Watch(project, paths, options.output_format, executor).run(run_edited)
 
@@ -575,7 +575,7 @@ def _conditions(options: argparse.Namespace) -> RunConditions:
 
 
 def _terminal(options: argparse.Namespace) -> Terminal | None:
-    return None if has_workers(options) else Terminal.find()
+    return None if has_xdist_workers(options) else Terminal.find()
 
 
 def _report_errors(result: Result, project: Project, reports: Path) -> None:

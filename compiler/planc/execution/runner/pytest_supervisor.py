@@ -37,8 +37,8 @@ KILL_AFTER_STOPS = 3
 """The number of the stop request that sends SIGKILL instead of SIGINT."""
 SAME_STOP_WITHIN = 0.1
 """Seconds in which signals are one stop request. A person takes longer to press Ctrl-C again."""
-WORKER_GRACE = 10.0
-"""Seconds in which the workers of a dead session may heal their faults and stop their nodes."""
+XDIST_WORKER_GRACE = 10.0
+"""Seconds in which a dead session's xdist workers may heal their faults and stop their nodes."""
 CLEAN_UP_GRACE = 60.0
 """Seconds in which a session may clean up after an exception in the runner."""
 PYTEST = (sys.executable, "-m", "planc.execution.runner.pytest_main")
@@ -129,12 +129,12 @@ class PytestSession:
             status = 1
         result = RunResult(status, progress, time.monotonic() - start_time, self.stops > 0)
         if result.ended_abruptly and launcher_for(self.request.backend) is None:
-            self._end_workers(process.pid)
+            self._end_xdist_workers(process.pid)
         return result
 
-    def _end_workers(self, group: int) -> None:
+    def _end_xdist_workers(self, group: int) -> None:
         """End the workers of pytest-xdist, which would change results after they were reported."""
-        deadline, number = time.monotonic() + WORKER_GRACE, int(signal.SIGINT)
+        deadline, number = time.monotonic() + XDIST_WORKER_GRACE, int(signal.SIGINT)
         while signal_group(group, number) and number != KILL:
             time.sleep(TICK)
             is_over = self.stops >= KILL_AFTER_STOPS or time.monotonic() > deadline
@@ -222,7 +222,7 @@ def _stopped_at_first_failure(status: int, progress: RunProgress) -> bool:
 
 @contextlib.contextmanager
 def _private_file() -> Iterator[tuple[IO[bytes], str]]:
-    """Yield a private file and the path by which the session's workers can open it too."""
+    """Yield a private file and the path by which the session's xdist workers can open it too."""
     if hasattr(os, "memfd_create"):
         with open(os.memfd_create("planc-ledger"), "rb") as file:
             yield file, f"/proc/{os.getpid()}/fd/{file.fileno()}"

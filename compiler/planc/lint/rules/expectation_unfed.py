@@ -80,7 +80,8 @@ def _verbs(timeline: StaticTimeline) -> dict[str, set[str]]:
     verbs = {
         (load.workload.key, each.name): parse_meaning(each.means).verb
         for load in timeline.loads
-        for each in (load.client.operations if load.client else ())
+        if load.client
+        for each in load.client.operations
     }
     return {
         key: {verbs.get((key, name), canonical_verb(name)) for name in names}

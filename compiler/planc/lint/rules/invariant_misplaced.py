@@ -35,8 +35,10 @@ from planc.lint.static_values import number
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
         for block in timeline.blocks:
+            if not block.part:
+                continue
             earlier = any(load.block.order < block.order for load in timeline.loads)
-            for start, invariant in _invariants(block.part.body if block.part else ()):
+            for start, invariant in _invariants(block.part.body):
                 end = start + (number(invariant.within) or 0.0)
                 if not start and invariant.selection is not None and block.loads and not earlier:
                     message = "the check starts before the workload has sent an operation"

@@ -71,8 +71,10 @@ class Search:
         self.stats.only_overlaps = not bases
         self.stats.only_points = Part.SCHEDULES not in parts
         runner = self.runner = TrialRunner(executor, budget, self.stats, unresolved)
-        overtime = partial(self._replay, is_required=True)
-        confirmer = Confirmer(self._replay, store, backend == "sim", runner.has_time, overtime)
+        replay_past_budget = partial(self._replay, is_required=True)
+        confirmer = Confirmer(
+            self._replay, store, backend == "sim", runner.has_time, replay_past_budget
+        )
         self.triage = Triage(
             confirmer, self.stats, unresolved, observer, lambda: runner.is_satisfied
         )

@@ -239,7 +239,7 @@ class Documents:
 
         def paths(key: str) -> list[Node]:
             node = long.get(key)
-            return [_located(each, form) for each in (as_list(node).value if node else ())]
+            return [_located(each, form) for each in as_list(node).value] if node else []
 
         files, directory = paths("path"), paths("project_directory")
         if not files:

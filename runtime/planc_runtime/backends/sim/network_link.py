@@ -107,10 +107,11 @@ class Link:
     def remove(self, rule: LinkRule, ports: Ports | None = None) -> None:
         if ports is not None:
             self._port_rules.remove((rule, ports))
-        for index, each in enumerate(self._rules if ports is None else ()):
-            if each is rule:
-                del self._rules[index]
-                break
+        else:
+            for index, each in enumerate(self._rules):
+                if each is rule:
+                    del self._rules[index]
+                    break
         for part in self.parts():
             part._merge()
 

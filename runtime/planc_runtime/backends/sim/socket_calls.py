@@ -70,8 +70,8 @@ def _block(
         if not process.readiness.wait(watch, left, name):
             raise TimeoutError("timed out") if sock.fileno() >= 0 else os_error(errno.EBADF)
         yields = False
-    if yields and process.is_node and (worker := process.threads.running) is not None:
-        worker.suspend(process.threads.soon())
+    if yields and process.is_node and (sim_thread := process.threads.running) is not None:
+        sim_thread.suspend(process.threads.soon())
     return result
 
 

@@ -150,7 +150,7 @@ class ThreadScheduler:
         """The thread that has control, or None for the event loop's thread."""
         self.paused: list[SimThread] = []
         """Threads that became due while the process was paused."""
-        self.workers: list[SimThread] = []
+        self.started: list[SimThread] = []
         self.network_waits = 0
         """The number of threads, including the event loop's, that wait for a socket."""
         self._process = process
@@ -168,11 +168,11 @@ class ThreadScheduler:
     def start(self, thread: threading.Thread) -> SimThread:
         """Run a thread of the program."""
         self._count += 1
-        worker = SimThread(self._process, self._count, lambda: _run(thread, worker))
-        self.workers = [each for each in self.workers if not each.done]
-        self.workers.append(worker)
-        worker.wake(self.soon())
-        return worker
+        sim_thread = SimThread(self._process, self._count, lambda: _run(thread, sim_thread))
+        self.started = [each for each in self.started if not each.done]
+        self.started.append(sim_thread)
+        sim_thread.wake(self.soon())
+        return sim_thread
 
     def submit(self, job: Callable[[], None]) -> None:
         """Submit a job to the default executor's threads."""
@@ -185,19 +185,19 @@ class ThreadScheduler:
             thread.start()
 
     def _work(self) -> None:
-        worker = self.running
-        assert worker is not None
+        sim_thread = self.running
+        assert sim_thread is not None
         while True:
             while self._jobs:
                 self._jobs.popleft()()
-            self._idle.append(worker)
-            worker.suspend(None)
+            self._idle.append(sim_thread)
+            sim_thread.suspend(None)
 
     def resume(self) -> None:
         """Reschedule the threads that became due during a pause."""
-        for worker in self.paused:
-            worker.due = None
-            worker.wake(self._process.loop.now)
+        for sim_thread in self.paused:
+            sim_thread.due = None
+            sim_thread.wake(self._process.loop.now)
         self.paused.clear()
 
     def spend(self, seconds: float) -> bool:
@@ -223,17 +223,17 @@ class ThreadScheduler:
         return self._suspend(self.running, lock, deadline)
 
     def _suspend(
-        self, worker: SimThread | EventLoopWait, lock: Lock, deadline: float | None
+        self, sim_thread: SimThread | EventLoopWait, lock: Lock, deadline: float | None
     ) -> bool:
         while not lock.take():
             if deadline is not None and self._process.now() >= deadline:
                 return False
-            lock.waiting.append(worker)
+            lock.waiting.append(sim_thread)
             try:
-                worker.suspend(deadline)
+                sim_thread.suspend(deadline)
             finally:
-                if worker in lock.waiting:
-                    lock.waiting.remove(worker)
+                if sim_thread in lock.waiting:
+                    lock.waiting.remove(sim_thread)
         return True
 
     def _run_inline(self, lock: Lock, deadline: float | None) -> bool:
@@ -242,7 +242,7 @@ class ThreadScheduler:
             if self.network_waits and process.loop.active is process:
                 wait = EventLoopWait(process, program_line(sys._getframe()))
                 return self._suspend(wait, lock, deadline)
-            ready = [(each.due, each.number, each) for each in self.workers if each.due is not None]
+            ready = [(each.due, each.number, each) for each in self.started if each.due is not None]
             due, _, first = min(ready, default=(math.inf, 0, None))
             if deadline is not None and due > deadline:
                 process.occupy(deadline - process.now())
@@ -266,8 +266,8 @@ class ThreadScheduler:
 
     def dispose_leftovers(self) -> None:
         """Unwind the remaining threads after the run."""
-        for worker in self.workers:
-            worker.dispose_leftovers()
+        for sim_thread in self.started:
+            sim_thread.dispose_leftovers()
 
 
 class Lock:
@@ -300,8 +300,8 @@ class Lock:
     def release(self) -> None:
         self._lock.release()
         if self.waiting:
-            worker = self.waiting.popleft()
-            worker.wake(worker.process.threads.soon())
+            sim_thread = self.waiting.popleft()
+            sim_thread.wake(sim_thread.process.threads.soon())
 
     def locked(self) -> bool:
         return self._lock.locked()
@@ -310,7 +310,7 @@ class Lock:
         self._lock = _allocate()
 
 
-def _run(thread: Any, worker: SimThread) -> None:
+def _run(thread: Any, sim_thread: SimThread) -> None:
     """Run a thread with the setup and error handling that the interpreter provides."""
     number = threading.get_ident()
     thread._ident = number

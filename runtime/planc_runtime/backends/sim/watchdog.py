@@ -104,8 +104,8 @@ class Watchdog:
 
     def _place(self, process: Process) -> tuple[str, str]:
         """Return the name of a running node and its current line."""
-        worker = process.threads.running if process.has_threads else None
-        frame = sys._current_frames().get(self._main if worker is None else worker.real)
+        sim_thread = process.threads.running if process.has_threads else None
+        frame = sys._current_frames().get(self._main if sim_thread is None else sim_thread.real)
         return process.name, busy_line(frame, stop=self._places)
 
     def _inspect(self, number: int, frame: FrameType | None) -> None:
@@ -147,11 +147,11 @@ class Watchdog:
         return None
 
     def _end(self, process: Process, error: PlancError) -> None:
-        worker = process.threads.running
-        if worker is not None:
-            worker.lost = True
+        sim_thread = process.threads.running
+        if sim_thread is not None:
+            sim_thread.lost = True
             ctypes.pythonapi.PyThreadState_SetAsyncExc(
-                ctypes.c_ulong(worker.real), ctypes.py_object(ProcessGone)
+                ctypes.c_ulong(sim_thread.real), ctypes.py_object(ProcessGone)
             )
         self._loop.halt(error)
         raise ProcessGone

@@ -31,7 +31,7 @@ loading its data.
 _FIRST_PAUSE = 0.05
 _LONGEST_PAUSE = 2.0
 _GOOD_READS = 32
-"""The length of that series. It misses one bad replica of three in 2 of a million attempts."""
+"""So many good reads in a row miss one bad replica of three in 2 of a million attempts."""
 _READ_GAP = 0.03
 
 

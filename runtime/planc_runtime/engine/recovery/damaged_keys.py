@@ -49,8 +49,8 @@ def damaged_keys(history: History, ending: LoadEnding) -> list[Suspect]:
     for operations in by_key.values():
         reads = [o for o in operations if o.f == read.name and o.invoked >= ending.recent]
         # An earlier error counts if it is unusual, and came when the store served other keys.
-        telling = [*reads[-1:], *(o for o in reads[-FEWEST:] if o.invoked > serves_at)]
-        if not any(_is_error(workload, o) for o in telling):
+        decisive = [*reads[-1:], *(o for o in reads[-FEWEST:] if o.invoked > serves_at)]
+        if not any(_is_error(workload, o) for o in decisive):
             continue
         # Some services answer an absent key with an error, with or without faults.
         if (reports_absence or _exists(operations)) and _was_usable(operations, ending):

@@ -58,7 +58,9 @@ class InterruptedFlows:
     async def check(self) -> None:
         """Record a verdict on each `expect` that an interrupted flow can never satisfy."""
         try:
-            for workload in dict.fromkeys(self.phases.workloads if self.faults.all else ()):
+            if not self.faults.all:
+                return
+            for workload in dict.fromkeys(self.phases.workloads):
                 for name in dict.fromkeys(name for name, _ in flow_checks(workload)):
                     await self._check(workload, name)
         finally:

@@ -14,7 +14,7 @@ from planc_vocabulary.excuses import Excused
 SLOW_READING = "slow_reading"
 """The key in a pass's data for the seconds of a reading that outlasted the check's bound."""
 IS_REFUSAL = "is_refusal"
-"""The entry of a verdict's data which says that a control run may explain its outage."""
+"""The entry of a verdict's data which says that a comparison run may explain its outage."""
 SILENT_NODES = "silent_nodes"
 """The entry of a verdict's data with the display names of the nodes that gave no answer."""
 UNRECOVERED = "unrecovered"
@@ -70,7 +70,7 @@ class RunNotes:
     """
     refused: list[RefusedLoad] = field(default_factory=list)
     confirmed: set[Refusal] = field(default_factory=set)
-    """The refusals of a failed run that this control run has too."""
+    """The refusals of a failed run that this comparison run has too."""
     judged_by_majority: set[str] = field(default_factory=set)
     """The workloads that had to be served without a minority of their cluster."""
     given_up: set[str] = field(default_factory=set)

@@ -213,8 +213,9 @@ class Database(ABC):
         if version != self._version:
             self._select_tables()
             self._version = version
-        tables = list(self._scans)
-        for table, stamp in zip(tables, self._stamps(tables) if tables else (), strict=True):
+        if not (tables := list(self._scans)):
+            return {}
+        for table, stamp in zip(tables, self._stamps(tables), strict=True):
             if stamp != self._scans[table].stamp:
                 self._scan_table(table, stamp)
         return {table: each.state for table, each in self._scans.items()}

@@ -1,4 +1,4 @@
-"""All databases of a scenario, in the worker process that reaches them through the test network."""
+"""All databases of a scenario, in the Python process that reaches them through the test network."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The question whether a node's directory has all its state after a shutdown, asked in a worker.
+"""Check, in a Python process, whether a node's directory has all its state after a shutdown.
 
 No observation from outside shows what an arbitrary program keeps in memory. The answer is
 therefore no, except for the database servers that can be asked, or that never lose anything.

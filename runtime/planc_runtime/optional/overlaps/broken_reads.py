@@ -48,7 +48,9 @@ class BrokenReads:
         broken = await self._failing(stage, distinct(self._judged(session.reads, orders)))
         if broken and session.may_restore:
             read = next(iter(broken))
-            if await self._failing(await session.stage(Start(read.home, is_fresh=False)), [read]):
+            if await self._failing(
+                await session.stage(Start(read.works_at, is_fresh=False)), [read]
+            ):
                 await self.services.restart([e for e in self.services.nodes if not e.killed])
                 await self.runner.sender.close()
                 is_in_memory = True

@@ -39,7 +39,7 @@ class CacheFill:
 
     def __init__(self, runner: Runner, read: Entry, write: Entry) -> None:
         self._runner, self._read, self._write = runner, read, Write(write)
-        self._start = Start(max(write.home, read.earliest), write.needs_fresh_records)
+        self._start = Start(max(write.works_at, read.earliest), write.needs_fresh_records)
         self._views: list[View] = []
         self.entries = (read, write)
         points = (e for e in points_of(read.statements) if mentions(e.statement, tables_of(write)))

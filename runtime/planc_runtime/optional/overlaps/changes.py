@@ -42,6 +42,8 @@ class Aspect(IntEnum):
 
 
 class Place(NamedTuple):
+    """Something that a write can change, such as one cell, or the set of a table's rows."""
+
     aspect: Aspect
     table: str
     row: str = ""

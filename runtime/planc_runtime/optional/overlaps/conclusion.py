@@ -160,7 +160,7 @@ class Conclusion:
         return replay_command.command(summary, options.stretch, options.allow_hosts, alarm.calls)
 
     def _verdict(self, alarm: Alarm, known: KnownHarm | None) -> Verdict:
-        telling = finding_text.side_by_side(alarm, is_whole=False)
+        excerpt = finding_text.side_by_side(alarm, is_whole=False)
         rows = list(finding_text.rows(alarm))
         is_harm = isinstance(alarm.kind, Harm)
         xfails = list(self._xfails(alarm)) if is_harm and not known else []
@@ -169,7 +169,7 @@ class Conclusion:
             "tables": alarm.tables,
             "replay": self._replay(alarm),
             "side_by_side": finding_text.side_by_side(alarm, is_whole=True),
-            "telling": telling,
+            "telling": excerpt,  # Stored summaries have this key.
             "rows": rows,
             "xfails": xfails,
         }

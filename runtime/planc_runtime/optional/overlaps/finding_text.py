@@ -206,7 +206,9 @@ def side_by_side(alarm: Alarm, *, is_whole: bool) -> list[Line]:
     lines = [tuple(a + b.request for a, b in zip(letters, exchanges, strict=True))]
     senders = {statement.sender for _, statement in alarm.order}
     called = {node.machine for write in alarm.run.writes for node in write.entry.call.nodes}
-    for index, statement in alarm.order[:_STORED_STATEMENTS] if is_whole else _telling(alarm):
+    for index, statement in (
+        alarm.order[:_STORED_STATEMENTS] if is_whole else _relevant_statements(alarm)
+    ):
         texts = [_sql(statement, is_whole=is_whole)]
         if statement.is_embedded:
             texts = ["(a write transaction of SQLite)"] if statement.commits else []
@@ -220,7 +222,7 @@ def side_by_side(alarm: Alarm, *, is_whole: bool) -> list[Line]:
     return [*lines, tuple(f"-> {each.response}" for each in exchanges)]
 
 
-def _telling(alarm: Alarm) -> list[tuple[int, SqlStatement]]:
+def _relevant_statements(alarm: Alarm) -> list[tuple[int, SqlStatement]]:
     """Return the statements that concern the harm, or those nearest to the hold."""
     held = next((at for at, (_, each) in enumerate(alarm.order) if each is alarm.held), 0)
 
@@ -288,7 +290,7 @@ def _remedy(alarm: Alarm, harm: Harm) -> str:
         if is_missing and alarm.trial.is_of_worker:
             return "keep a job in its queue until it is done, and deliver it again after a timeout"
         is_of_job = alarm.culprit.late.tables.issuperset(alarm.tables)
-        if is_missing and is_of_job and alarm.culprit.prompt.facts:
+        if is_missing and is_of_job and alarm.culprit.at_response.facts:
             return "store the job in the write's transaction, as in an outbox, until it is done"
         if harm in _INCIDENT_REMEDIES:
             return _INCIDENT_REMEDIES[harm]

@@ -35,7 +35,7 @@ class OwnStack:
     def outline(self) -> object:
         """What two stacks must have learned alike, so that a batch means the same to both."""
         writes = [
-            (each.position, each.home, each.needs_fresh_records, parts_of(each.places))
+            (each.position, each.works_at, each.needs_fresh_records, parts_of(each.places))
             for each in self.search.writes
         ]
         subjects = [

@@ -284,7 +284,7 @@ class IncidentTrials(Interruptions):
     def _kind_of(self, run: Run, difference: Difference) -> Harm | Advisory:
         """A worker that does each job at least once may count its deliveries."""
         is_repeated = difference.harm is Harm.DOUBLE_WRITE and self._is_of_job(run, difference)
-        is_own = not self._entry.prompt.tables.isdisjoint(tables_at(difference.places))
+        is_own = not self._entry.at_response.tables.isdisjoint(tables_at(difference.places))
         if is_repeated and not is_own and self._is_unread(difference):
             return Harm.UNFINISHED_WRITE
         return super()._kind_of(run, difference)

@@ -99,7 +99,7 @@ class Interruptions:
 
     @property
     def _start(self) -> Start:
-        return Start(self._entry.home, self._entry.needs_fresh_records)
+        return Start(self._entry.works_at, self._entry.needs_fresh_records)
 
     async def run_references(self) -> bool:
         whole = await repeatable_run(self._runner, self._entry)

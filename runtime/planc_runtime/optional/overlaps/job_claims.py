@@ -30,20 +30,22 @@ def claim_matcher(
 
 
 def begun_job_matcher(
-    whole: Run, workers: Collection[str], ledger: Ledger
+    alone: Run, workers: Collection[str], ledger: Ledger
 ) -> Callable[[SqlStatement], bool] | None:
     """Match the beginning of a job's work, or return None if its worker claims it in no table.
+
+    `alone` is a run of the write by itself.
 
     A worker may defer its stop signal only once the work has begun, so the statement after the
     claim is preferred. That is too late if it commits.
     """
-    tables, job = whole.end.contents, whole.writes[0].entry.late
+    tables, job = alone.end.contents, alone.writes[0].entry.late
 
     def is_work(statement: SqlStatement) -> bool:
         return statement.sender in workers and bool(named_in([statement], tables))
 
     was_claim = claim_matcher(workers, tables)
-    rest = list(dropwhile(lambda each: not was_claim(each), whole.statements))[1:]
+    rest = list(dropwhile(lambda each: not was_claim(each), alone.statements))[1:]
     if not ledger.kinds_of(rest) & job.commits:
         return None
     is_claim, has_claimed = claim_matcher(workers, tables), False

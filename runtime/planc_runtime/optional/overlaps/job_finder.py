@@ -42,8 +42,8 @@ async def send_from_home(repeat: Repeat, entry: Entry) -> Stage | None:
     """Fall back on fresh records, because a logout or an incident may have ended the login."""
     stage = None
     if not entry.needs_fresh_records:
-        stage = await repeat(entry, Start(entry.home, is_fresh=False))
-    return stage or await repeat(entry, Start(entry.home, is_fresh=True))
+        stage = await repeat(entry, Start(entry.works_at, is_fresh=False))
+    return stage or await repeat(entry, Start(entry.works_at, is_fresh=True))
 
 
 class FirstRun(NamedTuple):
@@ -227,7 +227,9 @@ class JobFinder:
         """The second repetition follows a poll of the queue, and so waits the longest."""
         limit = max(LONGEST_DELAY, expected.declared)
         for _ in range(2):
-            if not expected.places or not (stage := await send(write, Start(write.home, is_fresh))):
+            if not expected.places or not (
+                stage := await send(write, Start(write.works_at, is_fresh))
+            ):
                 return ExpectedCommits()
             progress = await await_jobs(self.ledger, [expected], stage.contents, stage.sent, limit)
             expected = expected.narrowed_to(progress)

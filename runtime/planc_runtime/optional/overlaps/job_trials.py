@@ -1,6 +1,7 @@
-"""The trials of a write's job as a party of its own: it is held while a later call is sent.
+"""The trials in which a write's job is held while a later call is sent.
 
-That call needs the result of the write, as the renaming of an upload does, so no pair has both.
+For example, an upload is renamed while a worker still processes it. The later call needs the
+response to the write, so the two cannot overlap as an ordinary pair.
 """
 
 from __future__ import annotations
@@ -22,37 +23,39 @@ from planc_runtime.optional.overlaps.stages import Entry, Start, Write
 from planc_runtime.optional.overlaps.trials import Alarm, Method, Rank, Round, Trial, Void
 from planc_vocabulary.overlaps import Harm
 
-_SURE_HOLDS = 2
+_REQUIRED_HOLDS = 2
 """How many holds of the job come before the round `FURTHER`."""
-_ATTEMPTS_BESIDE_TIMER = 4
+_ATTEMPTS_WITH_PERIODIC_WRITES = 4
 
 
 class JobAndCall:
-    """A `Subject`. `whole` is a run of the write that starts the job."""
+    """A `Subject`. `alone` is a run of the write that starts the job."""
 
-    def __init__(self, runner: Runner, whole: Run, later: Entry) -> None:
+    def __init__(self, runner: Runner, alone: Run, later: Entry) -> None:
         self._runner = runner
-        self._writes = (whole.writes[0], Write(later))
+        self._writes = (alone.writes[0], Write(later))
         self.entries = [each.entry for each in self._writes]
-        self._alone = self._in_series = whole
-        self.pending = self._plan(whole)
+        self._alone = self._in_series = alone
+        self.pending = self._plan(alone)
 
     @property
     def _start(self) -> Start:
-        return Start(self.entries[0].home, any(each.needs_fresh_records for each in self.entries))
+        return Start(
+            self.entries[0].works_at, any(each.needs_fresh_records for each in self.entries)
+        )
 
-    def _plan(self, whole: Run) -> list[Trial]:
-        trace, workers = whole.trace, self._runner.session.ledger.workers
+    def _plan(self, alone: Run) -> list[Trial]:
+        trace, workers = alone.trace, self._runner.session.ledger.workers
         trials: list[Trial] = []
         for tier, point in holds(trace, *self.entries):
             is_of_worker = point.statement.sender in workers
-            if is_of_worker or point.statement.time > whole.answered:
+            if is_of_worker or point.statement.time > alone.answered:
                 turn = len(trials)
-                rank = Rank(Round.SECOND if turn < _SURE_HOLDS else Round.FURTHER, tier, turn)
+                rank = Rank(Round.SECOND if turn < _REQUIRED_HOLDS else Round.FURTHER, tier, turn)
                 held = point.of_job(trace) if is_of_worker else point
-                if self._has_timer(point):
-                    # The periodic writes before the response would shift its number.
-                    later = points_of([each for each in trace if each.time > whole.answered])
+                if self._has_periodic_writes(point):
+                    # Count from the response, because the number of periodic writes varies.
+                    later = points_of([each for each in trace if each.time > alone.answered])
                     held = next((e for e in later if e.statement is point.statement), held)
                 trials.append(
                     Trial(Method.HOLD, rank, held, is_late=True, is_of_worker=is_of_worker)
@@ -71,28 +74,28 @@ class JobAndCall:
         return runner.has_worked(self._in_series)
 
     async def attempt(self, trial: Trial) -> list[Alarm]:
-        """A timer of the same node may reach the hold first, as SQLite shows no SQL."""
+        """Retry if a periodic write may be held instead of the job. On SQLite, they look alike."""
         assert trial.point is not None
-        if not self._has_timer(trial.point):
-            return await self._attempt(trial, has_timer=False)
-        for _ in range(_ATTEMPTS_BESIDE_TIMER):
+        if not self._has_periodic_writes(trial.point):
+            return await self._attempt(trial, has_periodic_writes=False)
+        for _ in range(_ATTEMPTS_WITH_PERIODIC_WRITES):
             with suppress(Void):
-                return await self._attempt(trial, has_timer=True)
+                return await self._attempt(trial, has_periodic_writes=True)
         raise Void
 
-    def _has_timer(self, point: Point) -> bool:
+    def _has_periodic_writes(self, point: Point) -> bool:
         session, own = self._runner.session, point.statement
         cluster = session.ledger.cluster_of(own.sender)
         return own.is_embedded and Kind(cluster, "") in session.job_finder.periodic_writes.idle
 
-    async def _attempt(self, trial: Trial, *, has_timer: bool) -> list[Alarm]:
+    async def _attempt(self, trial: Trial, *, has_periodic_writes: bool) -> list[Alarm]:
         runner, observer, (write, later) = self._runner, self._runner.observer, self._writes
         assert trial.point is not None
         stage = await runner.session.stage(self._start)
         calls, matches = HeldCalls(runner, stage), trial.point.matcher()
 
         def is_wanted(statement: SqlStatement) -> bool:
-            is_too_early = has_timer and not (calls.sent and calls.sent[0].done())
+            is_too_early = has_periodic_writes and not (calls.sent and calls.sent[0].done())
             return not is_too_early and matches(statement)
 
         try:
@@ -107,7 +110,7 @@ class JobAndCall:
                 await runner.session.bind_after(stage, write.entry, first.result(), later.entry)
                 await await_end_or_lock(observer, calls.send(later), self._in_series)
                 order += [(1, each) for each in observer.statements[len(order) :]]
-                if has_timer and await self._ends_although_held(at_hold):
+                if has_periodic_writes and await self._ends_although_held(at_hold):
                     raise Void
         except Void:
             # The released job must end before the next trial restores the tables.
@@ -118,7 +121,7 @@ class JobAndCall:
         references = {"A, then B": self._in_series}
         alarm = Alarm(Harm.LOST_UPDATE, write.entry, trial, run, (), references, order, held)
         alarms = alarm.of_violations(await runner.violations(run))
-        # What the job changes itself may end as it leaves it, as it does if it runs after the call.
+        # The job may overwrite its own cells, because it would also do so after the call.
         of_job = self._rest_of_job(at_hold)
         places = undone(runner, run, self._alone, [self._in_series])
         if lost := [place for place in places if place not in of_job]:

@@ -33,7 +33,7 @@ async def last_accepting_start(runner: Runner, entry: Entry, tally: Tally) -> St
         if may_have_limit:
             tally.unreached_limits[entry] = "planc uses nothing up in your own database"
         return None
-    start = Start(entry.home, entry.needs_fresh_records)
+    start = Start(entry.works_at, entry.needs_fresh_records)
     contents = (stage := await session.stage(start)).contents
     reachable = (steps for steps in falling.values() if steps <= _MAX_STEPS)
     for done in range(max([_BLIND_STEPS, *reachable])):

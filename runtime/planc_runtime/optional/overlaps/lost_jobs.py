@@ -48,7 +48,7 @@ def abandoned(writes: Sequence[Entry], trial: Change, serial: Sequence[Change]) 
     for write in writes:
         cells = (place for place in write.late.places if place.aspect is Aspect.CELL)
         for table, column in {(cell.table, cell.column) for cell in cells}:
-            unfinished = new_values(write.prompt, table, column)
+            unfinished = new_values(write.at_response, table, column)
             unfinished.difference_update(*(new_values(each, table, column) for each in serial))
             if unfinished & new_values(trial, table, column):
                 places.add(Place(Aspect.VALUES, table, column=column))

@@ -50,7 +50,7 @@ _HEAD_STARTS = (0.0, 0.0, 0.25, 0.5, 0.1, 0.0)
 _MIN_STALL, _MAX_STALL = 0.3, 4.0
 """The bounds of the silence after which a call counts as waiting for the held one."""
 _WORKER_TIME = 0.2
-_SURE_HOLDS = {
+_REQUIRED_HOLDS = {
     Distance.SAME_ROWS: 3,
     Distance.SAME_TABLE: 2,
     Distance.READS_TABLE: 1,
@@ -110,7 +110,7 @@ class Pair:
                 return True
         one, other = (each.entry for each in self._writes)
         # A call that needs the other's result is not expected to work beside it.
-        if not earlier and one.home >= other.earliest and not self._start.repeated:
+        if not earlier and one.works_at >= other.earliest and not self._start.repeated:
             self._tally.apart.append(f"{one.call.name} with {other.call.name}")
         return False
 
@@ -160,7 +160,7 @@ class Pair:
                     is_of_worker and bool(queried_in([point.statement], tables_of(other))),
                 )
                 earlier = by_group[group] if tier is Tier.AFTER_READ else turns.total()
-                is_needed = earlier < _SURE_HOLDS[self._distance]
+                is_needed = earlier < _REQUIRED_HOLDS[self._distance]
                 turn = self._distance + turns[tier]
                 rank = Rank(Round.SECOND if is_needed else Round.FURTHER, tier, turn)
                 held = point.of_job(traces[first]) if is_of_worker else point
@@ -182,7 +182,10 @@ class Pair:
         return [best._replace(rank=Rank(Round.FIRST, turn=self._distance)), *others]
 
     def _workers_in(self, trace: Sequence[SqlStatement], write: Entry) -> set[str]:
-        """A worker may have a port. Behind a proxy, it looks like the service."""
+        """Return the senders of a trace that did not get the request.
+
+        If the called node sends no SQL, it may be a proxy, so only the known workers count.
+        """
         senders = {statement.sender for statement in trace}
         called = {node.machine for node in write.call.nodes}
         return senders - called if senders & called else self._services.workers
@@ -264,7 +267,7 @@ class Pair:
         call = self._writes[second].entry.call
         grace = self.entries[first].late.limit if trial.is_late else 0.0
 
-        def is_unheard() -> bool:
+        def is_second_silent() -> bool:
             senders = {each.sender for each in watch.statements[len(order) :]}
             return not calls[second].done() and held.sender not in senders
 
@@ -284,17 +287,17 @@ class Pair:
                 await self._await_workers()
                 return held, False
             waits_for_lock = await self._await_end_or_lock(calls[second], second)
-            is_stalled = not waits_for_lock and is_unheard()
-            if is_stalled and not await self._services.has_free_worker(call) and is_unheard():
+            is_stalled = not waits_for_lock and is_second_silent()
+            if is_stalled and not await self._services.has_free_worker(call) and is_second_silent():
                 self._tally.single_workers.add(call.nodes[0].cluster)
                 self.pending = [each for each in self.pending if each.method is not Method.HOLD]
                 self._give_up_holds()
                 raise Void
             if calls[first].done() and not trial.is_late:
-                # It has not waited for its answer, as SQLite does not without a busy timeout.
+                # The hold has not stopped the call, as on SQLite without a busy timeout.
                 self._give_up_holds()
                 raise Void
-            self._tally.behind_mutex += is_stalled and is_unheard()
+            self._tally.behind_mutex += is_stalled and is_second_silent()
             if trial.is_late or any(each.changes for index, each in order if index == first):
                 await self._await_workers()
             order += [(second, each) for each in watch.statements[len(order) :]]
@@ -382,7 +385,7 @@ class Pair:
         return all(late & tables_at(differing(now, facts)) for facts in orders)
 
     def _stopped_flows(self, run: Run) -> list[Violation]:
-        """Return the false expectations in the writes. In series, such a flow is a refusal."""
+        """Return the first `expect` of a flow that has failed, but holds in the reference runs."""
         usual = {each.location for serial in self._serial for each in _violations_in(serial)}
         usual |= self._runner.invariants.broken
         return [each for each in _violations_in(run) if each.location not in usual][:1]

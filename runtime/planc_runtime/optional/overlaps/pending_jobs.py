@@ -31,9 +31,11 @@ async def ignores_repetition(runner: Runner, alone: Run, apart: Run, in_job: Poi
     """Return whether an early second request starts nothing. In `apart`, it followed the job."""
     entry, once = alone.writes[0].entry, runner.outcome(alone).facts
     doubled = {place for place in once if exceeds(place, runner.outcome(apart).facts, once)}
-    adds_record = any(place.aspect is Aspect.ADDED for place in doubled & entry.prompt.facts.keys())
+    adds_record = any(
+        place.aspect is Aspect.ADDED for place in doubled & entry.at_response.facts.keys()
+    )
     counters = tables_at(place for place in doubled if place.aspect is Aspect.CELL)
-    sets_flag = bool(parts_of(entry.prompt.facts) & parts_of(entry.late.places))
+    sets_flag = bool(parts_of(entry.at_response.facts) & parts_of(entry.late.places))
     if not (entry.late.places and (adds_record or sets_flag)):
         return False
     # The second request is sent while the job is queued, and then while it is running.
@@ -59,7 +61,7 @@ async def _twice_in_series(runner: Runner, alone: Run, in_job: Point | None) -> 
         if hold is None:
             replies = [first, await runner.send(stage, write)]
             of_both = change_between(at_start, await databases.read())
-            is_doubled = _adds(runner, write.entry.prompt, of_both, times=2)
+            is_doubled = _adds(runner, write.entry.at_response, of_both, times=2)
             return replies, is_doubled or _has_job_written(runner, alone)
         with suppress(TimeoutError):
             async with asyncio.timeout(delay):
@@ -67,7 +69,7 @@ async def _twice_in_series(runner: Runner, alone: Run, in_job: Point | None) -> 
         before = await databases.read()
         second = await runner.send(stage, write)
         of_second = change_between(before, await databases.read())
-        return [first, second], _adds(runner, write.entry.prompt, of_second, times=1)
+        return [first, second], _adds(runner, write.entry.at_response, of_second, times=1)
 
     sending = asyncio.create_task(send_both())
     try:
@@ -89,7 +91,7 @@ def _adds(runner: Runner, of_request: Change, change: Change, *, times: int) -> 
 
 def _has_job_written(runner: Runner, alone: Run) -> bool:
     """A quick job is no longer queued, and may have overwritten the second request already."""
-    tables = alone.writes[0].entry.prompt.tables
+    tables = alone.writes[0].entry.at_response.tables
     of_job = _changes_of_job(alone, tables) - {""}
     return any(without_literals(each) in of_job for each in runner.observer.statements)
 

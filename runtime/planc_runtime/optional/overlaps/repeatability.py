@@ -37,11 +37,11 @@ async def repeatable_run(runner: Runner, entry: Entry) -> Run | None:
     is_whole = fresh and missing <= _columns(relevance.of(fresh.change))
     if not (is_whole or restored) and session.may_start_over():
         # A recorded request may spell out a small id, or take an equal one from another record.
-        session.with_first_ids ^= {entry.home}
+        session.with_first_ids ^= {entry.works_at}
         if other := await _on_fresh_records(runner, entry):
             fresh = other
         else:
-            session.with_first_ids ^= {entry.home}
+            session.with_first_ids ^= {entry.works_at}
     # The first run of all may have done more than any later one, such as filling a table on demand.
     if fresh is None or (restored and missing.isdisjoint(_columns(relevance.of(fresh.change)))):
         return restored
@@ -58,14 +58,14 @@ async def turns_to_fresh_records(runner: Runner, entry: Entry) -> bool:
     is_decided = entry.needs_fresh_records or entry.was_refused_later
     if is_decided or entry not in session.writes or not session.may_start_over():
         return False
-    run = await runner.alone(Start(entry.home, is_fresh=False), Write(entry))
+    run = await runner.alone(Start(entry.works_at, is_fresh=False), Write(entry))
     if not (runner.has_worked(run) or is_throttled(run.replies[0])):
         entry.was_refused_later = await repeatable_run(runner, entry) is None
     return entry.needs_fresh_records
 
 
 async def _after_restore(runner: Runner, entry: Entry) -> Run | None:
-    relevance, start = runner.observer.relevance, Start(entry.home, is_fresh=False)
+    relevance, start = runner.observer.relevance, Start(entry.works_at, is_fresh=False)
     run = await runner.alone(start, Write(entry))
     if not runner.has_worked(run) and runner.outcome(run).acknowledged[0]:
         run = await _after_late_work(runner, run, entry)
@@ -113,7 +113,7 @@ def _remembers(first: Facts, second: Facts, third: Change) -> bool:
 
 
 async def _on_fresh_records(runner: Runner, entry: Entry) -> Run | None:
-    start = Start(entry.home, is_fresh=True)
+    start = Start(entry.works_at, is_fresh=True)
     with suppress(NoFreshRecords):
         one, other = [await runner.alone(start, Write(entry)) for _ in range(2)]
         if runner.has_worked(one) and runner.has_worked(other):

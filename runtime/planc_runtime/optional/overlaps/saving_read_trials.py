@@ -30,7 +30,7 @@ class SavingRead:
     @property
     def _start(self) -> Start:
         _, write = self.entries
-        return Start(write.home, write.needs_fresh_records)
+        return Start(write.works_at, write.needs_fresh_records)
 
     async def run_references(self) -> bool:
         runner, (read, write) = self._runner, self._writes

@@ -1,4 +1,4 @@
-"""The loop that goes round the pairs and the writes of a block, and confirms each alarm."""
+"""The loop that runs the trials of a block, the most promising first, and confirms each alarm."""
 
 from __future__ import annotations
 
@@ -69,7 +69,8 @@ class Search:
             self.tally.writing_reads = await writing_reads(self.runner)
         runs = await subjects.repeatable_writes()
         self.writes = list(runs)
-        self.subjects = await subjects.of(runs) + subjects.under(self.incidents, runs)
+        self.subjects = await subjects.without_incidents(runs)
+        self.subjects += subjects.with_incidents(self.incidents, runs)
         self.planned = [[trial.rank for trial in each.pending] for each in self.subjects]
 
     async def at_limit(self, entry: Entry) -> list[Subject]:
@@ -79,7 +80,7 @@ class Search:
         return Subjects(self.runner, self.services, self.tally, self.selection)
 
     async def run_for(self, began: float, seconds: float) -> None:
-        """Run the trials that fit into a time. A block without one gets the `FixedSet`."""
+        """Run the trials that fit into a time. A block without `for` uses `FixedSet`."""
         try:
             await self._run_rounds(began, seconds)
         except RestoreFailed:
@@ -98,9 +99,9 @@ class Search:
         for each in (Round.FIRST, Round.SECOND):
             await self.try_rounds(subjects, [each], ends[each])
         await self.try_rounds(subjects, [Round.SECOND, Round.FURTHER], ends[Round.FURTHER])
-        unwalked = [each for each in self.writes if not self.loses_own_updates(each, self.alarms)]
-        while unwalked and now() < ends[Round.LIMITS] and not self._has_replayed():
-            subjects += await self.at_limit(unwalked.pop(0))
+        untried = [each for each in self.writes if not self.loses_own_updates(each, self.alarms)]
+        while untried and now() < ends[Round.LIMITS] and not self._has_replayed():
+            subjects += await self.at_limit(untried.pop(0))
             await self.try_rounds(subjects, [Round.FIRST], end)
             await self.try_rounds(subjects, [Round.SECOND], ends[Round.LIMITS])
         await self.try_rounds(subjects, [Round.SECOND, Round.FURTHER], ends[Round.LIMITS])
@@ -108,9 +109,9 @@ class Search:
         await self.try_rounds(subjects, list(Round), end)
         if self._has_replayed():
             return
-        self.tally.left_out += len(unwalked)
+        self.tally.left_out += len(untried)
         self.count_left_out(subjects, list(Round))
-        # A time in the plan accepts that trials are left out, except those of the first round.
+        # A block with `for` may pass although trials are left out, except those of the first round.
         for subject in subjects:
             if any(trial.rank.round is Round.FIRST for trial in subject.pending):
                 self.tally.out_of_time.update(subject.entries)
@@ -154,10 +155,12 @@ class Search:
                     self._list(subject, [trial], await self._try(subject, trial))
                 elif await subject.run_references():
                     self._with_references.add(subject)
-                elif len(set(subject.entries)) > 1 or not await self._renews(subject):
+                elif len(set(subject.entries)) > 1 or not await self._switches_to_fresh_records(
+                    subject
+                ):
                     subject.pending.clear()
             except Void:
-                if await self._renews(subject):
+                if await self._switches_to_fresh_records(subject):
                     subject.pending.append(trial)
                     continue
                 self.tally.void += 1
@@ -172,7 +175,7 @@ class Search:
     def _list(self, subject: Subject, trials: Sequence[Trial], result: str) -> None:
         self.tally.listed += (trial_list.listed(subject, each, result) for each in trials)
 
-    async def _renews(self, subject: Subject) -> bool:
+    async def _switches_to_fresh_records(self, subject: Subject) -> bool:
         """Return whether a refused write works on fresh records, which it gets from now on."""
         for entry in dict.fromkeys(subject.entries):
             if await turns_to_fresh_records(self.runner, entry):
@@ -192,9 +195,10 @@ class Search:
             self.tally.unmet[subject.entries[0]] = trial.incident
 
     def loses_own_updates(self, entry: Entry, alarms: Sequence[Alarm]) -> bool:
-        """Such a write would also exceed its limit, which is no second finding.
+        """Return whether a write has lost an update against itself, and no `xfail` covers that.
 
-        A line that accepts the lost update does not accept that, so the limit is then tried.
+        It would exceed its limit for the same reason, so the limit is not tried. An `xfail` for
+        the lost update does not cover the limit.
         """
         losses = [each for each in alarms if each.kind is Harm.LOST_UPDATE]
         accepted = [each for each in losses if each.acceptance(self.block.known)]

@@ -1,4 +1,8 @@
-"""The run of a block in order, and the way back to each state that it went through."""
+"""The first run of an `explore together` block, which sends its calls one after the other.
+
+The session saves the state before each call, and learns which calls write. For a trial, it then
+restores one of these states, or else repeats the earlier steps to make fresh records.
+"""
 
 from __future__ import annotations
 
@@ -65,7 +69,7 @@ class Session:
         self._has_invariants = bool(block.invariants)
         self.has_incidents = bool(block.incidents)
         self._must_work_in_order: set[Entry] = set()
-        """The calls with a server error after a job or in a recording, which no order excuses."""
+        """The calls with a server error after a job or in a recording. No other state is tried."""
         self.before_jobs: list[Entry] = []
         """The calls that are refused once the job of the write before them has run."""
         self.broken_in_order: list[Entry] = []
@@ -139,7 +143,7 @@ class Session:
         self._restore_mocks = self._observer.effects.checkpoint()
         self._learn_bookkeeping()
         for entry in list(self.entries.values()):
-            await self._find_home(entry)
+            await self._find_working_state(entry)
         calls = [each for each in self.entries.values() if each.call.name not in self.skipped]
         intended = self._intended_writes()
         writes = [each for each in calls if each in intended or each.is_link]
@@ -269,7 +273,7 @@ class Session:
     async def _bind_twice(
         self, position: int, results: Mapping[str, Expr], renewed: Mapping[int, Expr]
     ) -> tuple[Call, Call]:
-        """Return a call and its variant. That may take new values of the `let`s just before it."""
+        """Return a call and its variant, for which the `let`s before it may be evaluated again."""
         step, others = self.steps[position], dict(results)
         source = substituted(step.bound(results), renewed)
         call, again = await self._sender.bind(source), await self._sender.bind(source)
@@ -317,10 +321,10 @@ class Session:
         sending = self._sender.send(call)
         entry.reply, recording = await self.ledger.record(sending, stage.contents, stage.sent)
         entry.acknowledgement = Acknowledgement(entry.reply)
-        entry.prompt = change_between(stage.contents, recording.contents)
+        entry.at_response = change_between(stage.contents, recording.contents)
         # The rows of a first visit are a session, even if they do not show its cookie.
         is_first_visit = call.user in self._sender.with_cookies() - known_users
-        opens_session = is_first_visit and not entry.prompt.rows
+        opens_session = is_first_visit and not entry.at_response.rows
         may_be_checked = call.is_flow or (self._has_invariants and self.steps[entry.position].name)
         if call.is_declared_read and not (opens_session or may_be_checked):
             entry.is_link = only_confirms(entry.reply)
@@ -337,8 +341,8 @@ class Session:
         restore_mocks()
         return sum(mentions(each, stage.contents) for each in observer.statements) < first
 
-    async def _find_home(self, entry: Entry) -> None:
-        """Try a call earlier if another one has forestalled it, as `approve` does `reject`."""
+    async def _find_working_state(self, entry: Entry) -> None:
+        """Try a call that has failed in earlier states: `reject` works only before `approve`."""
         earlier = (
             e for e in self.entries.values() if entry.earliest <= e.position < entry.position
         )
@@ -351,13 +355,13 @@ class Session:
         if was_served and self._is_whole_session and entry.call.name in self._may_be_untested:
             return  # It is known to store nothing, so an effect elsewhere would not be its own.
         while positions:
-            attempt = replace(entry, home=positions.pop())
+            attempt = replace(entry, works_at=positions.pop())
             try:
-                stage = await self.stage(Start(attempt.home, not self.may_restore))
+                stage = await self.stage(Start(attempt.works_at, not self.may_restore))
             except NoFreshRecords:
                 return
             except RestoreFailed:
-                positions.append(attempt.home)
+                positions.append(attempt.works_at)
                 continue
             stage.calls[attempt] = (stage.call_of(entry),) * 2
             await self._observe(attempt, stage, 0.0 if was_served else self.quiet)
@@ -390,7 +394,7 @@ class Session:
         return [each for each in entries if each in writes]
 
     def _intended_writes(self) -> list[Entry]:
-        # A block that has only GET requests means those that change something as its writes.
+        # If a block has only GET requests, any of them may be a write.
         entries = list(self.entries.values())
         return [each for each in entries if not each.call.is_declared_read] or entries
 
@@ -472,9 +476,10 @@ class Session:
         return Stage(start, contents, results, sent, fresh, calls, renewed)
 
     def may_start_over(self) -> bool:
-        """Calls with constant values can make their accounts again only in the first tables.
+        """Return whether fresh records are made from the tables as they were before the block.
 
-        Their logins then replace the sessions that a logout or an incident has ended.
+        A sign-up with a constant name works only there. The repeated logins also replace the
+        sessions that a logout or an incident has ended.
         """
         return self._is_whole_session and not self._earlier and self.may_restore
 

@@ -44,7 +44,7 @@ class SlowCommits:
     async def attempt(self, trial: Trial) -> list[Alarm]:
         runner, entry = self._runner, self._entry
         assert trial.point is not None
-        stage = await runner.session.stage(Start(entry.home, entry.needs_fresh_records))
+        stage = await runner.session.stage(Start(entry.works_at, entry.needs_fresh_records))
         calls = HeldCalls(runner, stage)
         async with calls.holding(trial.point.matcher()) as hold:
             held = await calls.send_until(hold, self._whole.writes[0], 0.1)
@@ -100,7 +100,7 @@ class SlowCommits:
 
         def is_undone(place: Place) -> bool:
             has_job = _updates(self._whole.statements, place.table) > _updates(own, place.table)
-            is_as_at_response = now.facts.get(place) == self._entry.prompt.facts.get(place)
+            is_as_at_response = now.facts.get(place) == self._entry.at_response.facts.get(place)
             is_skipped = is_as_at_response or not _updates(after_commit, place.table)
             return (has_job and is_skipped) or is_missing(place, now.facts, whole.facts)
 

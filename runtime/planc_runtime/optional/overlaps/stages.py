@@ -35,7 +35,7 @@ class Entry:
     """The same call with its arguments evaluated again, if that gives other values."""
     earliest: int
     """The position after the last write whose result it needs."""
-    home: int
+    works_at: int
     """The position of a state in which it works."""
     reply: Reply = field(init=False)
     acknowledgement: Acknowledgement = field(init=False)
@@ -45,9 +45,10 @@ class Entry:
     statements: Sequence[SqlStatement] = ()
     trace: Sequence[SqlStatement] = ()
     """The same statements; see `sql_traces.interpreted`."""
-    prompt: Change = field(default_factory=Change)
+    at_response: Change = field(default_factory=Change)
     """What has changed by the time of its response."""
     late: ExpectedCommits = field(default_factory=ExpectedCommits)
+    """What its job does after the response."""
     sent: Counter[Place] = field(default_factory=Counter)
     needs_fresh_records: bool = False
     was_refused_later: bool = False
@@ -90,7 +91,7 @@ class Entry:
 
 
 def links_with_own_effect(entries: Sequence[Entry]) -> list[Entry]:
-    """What pages change too is the upkeep of any request."""
+    """Return the links that change more than ordinary reads do, which may renew a session."""
 
     def effect(entry: Entry) -> set[Place]:
         return parts_of([*entry.change.facts, *entry.sent])

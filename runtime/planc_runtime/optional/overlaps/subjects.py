@@ -58,15 +58,15 @@ class Subjects:
             if is_in_doubt and await views.show_effect_of(entry, stage):
                 self.tally.outside_tables.add(entry)
 
-    async def of(self, runs: dict[Entry, Run]) -> list[Subject]:
+    async def without_incidents(self, runs: dict[Entry, Run]) -> list[Subject]:
         session = self.runner.session
         subjects: list[Subject] = []
         for one, other in combinations_with_replacement(runs, 2):
-            if self._is_selected(one, other) and (far := distance(one, other)) is not None:
-                subjects += self._pairs(one, other, far)
+            if self._is_selected(one, other) and (gap := distance(one, other)) is not None:
+                subjects += self._pairs(one, other, gap)
         for entry, run in runs.items():
             after = Start(session.after(entry), entry.needs_fresh_records)
-            if self._is_selected(entry, entry) and await self._has_second_way(entry, after):
+            if self._is_selected(entry, entry) and await self._updates_when_repeated(entry, after):
                 choice = Write(entry), Write(entry), after
                 subjects.append(self._pair([choice], Distance.SAME_TABLE))
             if self._is_selected(entry):
@@ -76,21 +76,27 @@ class Subjects:
                 for later in runs:
                     if entry.position < later.earliest and self._is_selected(entry, later):
                         subjects.append(JobAndCall(self.runner, run, later))
-            reads = (each for each in session.reads if each.is_read and each.earliest <= entry.home)
+            reads = (
+                each for each in session.reads if each.is_read and each.earliest <= entry.works_at
+            )
             for read in {each.call.name: each for each in reads}.values():
                 may_undo = not set(session.places_saved_by(read)).isdisjoint(entry.places)
                 if may_undo and self._is_selected(read, entry):
                     subjects.append(SavingRead(self.runner, read, entry))
             for read in cached_reads(session.reads, entry):
-                if self._is_selected(read, entry) and read.earliest <= entry.home:
+                if self._is_selected(read, entry) and read.earliest <= entry.works_at:
                     subjects.append(CacheFill(self.runner, read, entry))
         return subjects
 
-    def under(self, incidents: Incidents, runs: dict[Entry, Run]) -> list[Subject]:
-        """The witness is the last write that adds a row, when the tables have the most to lose."""
+    def with_incidents(self, incidents: Incidents, runs: dict[Entry, Run]) -> list[Subject]:
+        """Return the trials of each write under the incidents of the block.
+
+        One write, the witness, also gets the slow incidents. It is the last one that adds a row,
+        because the tables then have the most to lose.
+        """
         writes = [entry for entry in runs if incidents.faults and self._is_selected(entry)]
         witness = max(
-            writes, key=lambda entry: (bool(entry.change.added), entry.home), default=None
+            writes, key=lambda entry: (bool(entry.change.added), entry.works_at), default=None
         )
         return [
             IncidentTrials(
@@ -105,7 +111,7 @@ class Subjects:
             other
             for other in writes
             if self._is_selected(entry, other)
-            and other.earliest <= entry.home
+            and other.earliest <= entry.works_at
             and not set(other.places).isdisjoint(entry.places)
         ]
         try:
@@ -120,28 +126,30 @@ class Subjects:
     def _is_selected(self, *entries: Entry) -> bool:
         return sorted(self.selection) in ([], sorted(each.call.name for each in entries))
 
-    def _pairs(self, one: Entry, other: Entry, far: Distance) -> Iterator[Pair]:
+    def _pairs(self, one: Entry, other: Entry, gap: Distance) -> Iterator[Pair]:
         a, b, variant = Write(one), Write(other), Write(one, is_variant=True)
         is_fresh = one.needs_fresh_records or other.needs_fresh_records
         if one is other:
-            yield self._pair([(a, a, Start(one.home, is_fresh))], far)
+            yield self._pair([(a, a, Start(one.works_at, is_fresh))], gap)
             if one.variant:
                 # Equal requests hide a lost update, because both write the same value.
-                yield self._pair([(a, variant, Start(one.home, is_fresh))], Distance.SAME_TABLE)
+                yield self._pair([(a, variant, Start(one.works_at, is_fresh))], Distance.SAME_TABLE)
             return
         earliest = max(one.earliest, other.earliest)
-        positions = dict.fromkeys(e for e in (one.home, other.home, earliest) if e >= earliest)
+        positions = dict.fromkeys(
+            e for e in (one.works_at, other.works_at, earliest) if e >= earliest
+        )
         choices = [(a, b, Start(each, is_fresh)) for each in positions]
         if one.variant:
-            choices.append((variant, b, Start(max(other.home, earliest), is_fresh)))
-        # The repetition of a creation mostly makes another record than the one that others use.
-        yield self._pair(choices, far if one.home >= earliest else Distance.OTHER_RECORD)
+            choices.append((variant, b, Start(max(other.works_at, earliest), is_fresh)))
+        # A repeated creation usually makes a new record, not the one that the other call uses.
+        yield self._pair(choices, gap if one.works_at >= earliest else Distance.OTHER_RECORD)
 
-    def _pair(self, choices: Sequence[Choice], far: Distance) -> Pair:
+    def _pair(self, choices: Sequence[Choice], gap: Distance) -> Pair:
         rounds = _REPLAY_ROUNDS if self.selection else _ROUNDS
-        return Pair(self.runner, self.services, self.tally, choices, far, rounds)
+        return Pair(self.runner, self.services, self.tally, choices, gap, rounds)
 
-    async def _has_second_way(self, entry: Entry, start: Start) -> bool:
+    async def _updates_when_repeated(self, entry: Entry, start: Start) -> bool:
         """Return whether the repetition of a write changes the row that the first has added."""
         if not entry.change.added:
             return False

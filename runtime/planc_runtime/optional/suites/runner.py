@@ -27,8 +27,8 @@ from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.optional.controls.controls_for_commands import CommandCheck
 from planc_runtime.optional.suites import doubts, fault_meeting
 from planc_runtime.optional.suites.baseline import Baseline
+from planc_runtime.optional.suites.blind_passes import BlindPassCheck
 from planc_runtime.optional.suites.command import SuiteCommand
-from planc_runtime.optional.suites.control import Control
 from planc_runtime.optional.suites.execution import COMMAND, Execution
 from planc_runtime.optional.suites.passes import Passes, Site
 from planc_runtime.optional.suites.relevance import irrelevance
@@ -69,10 +69,10 @@ class SuiteRunner:
     """A fault of the running block may take effect before it is on record."""
     was_interrupted: bool = False
     has_failed: bool = False
-    control: Control = field(init=False)
+    blind_pass_check: BlindPassCheck = field(init=False)
 
     def __post_init__(self) -> None:
-        self.control = Control(
+        self.blind_pass_check = BlindPassCheck(
             self.command, self.overload, self.history, self.would_pass, self.recorder, self.faults
         )
 

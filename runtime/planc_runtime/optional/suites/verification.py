@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.history.verdict import Result
-from planc_runtime.optional.suites.control import BlindPass
+from planc_runtime.optional.suites.blind_passes import BlindPass
 from planc_runtime.optional.suites.passes import Site
 from planc_runtime.optional.suites.runner import SuiteRunner
 from planc_runtime.optional.suites.stub import Breakage, CannotStub
@@ -30,7 +30,7 @@ async def verify_passes(
                 await _apply_defect(runner)
             elif runner.controls.is_enabled or recorder.has_failed:
                 continue
-            elif found := await runner.control.blind_pass():
+            elif found := await runner.blind_pass_check.blind_pass():
                 blind[runner] = found
         except CannotStub as obstacle:
             recorder.summary.remarks.append(
@@ -71,7 +71,7 @@ def _is_only_load(runner: SuiteRunner, sites: Collection[Site]) -> bool:
 
 async def _apply_defect(runner: SuiteRunner) -> None:
     """Let the execution against the stub decide, for `--control error-responses`."""
-    execution, _ = await runner.control.against(Breakage.ERRORS)
+    execution, _ = await runner.blind_pass_check.against(Breakage.ERRORS)
     runner.controls.command_broken(runner.name, execution.start)
     verdict = runner.verdict_against_stub(execution)
     for site in runner.passes.withdraw(runner.recorder.summary.expectations):

@@ -1,6 +1,6 @@
 """Conformance tests for link faults that are limited to one port.
 
-The echo service has a TCP and a UDP port, so each test impairs one and uses the other as a control.
+The echo service has a TCP and a UDP port, so each test impairs one and compares it with the other.
 """
 
 from __future__ import annotations

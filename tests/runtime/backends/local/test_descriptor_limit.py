@@ -15,7 +15,7 @@ FILES = resource.RLIMIT_NOFILE
 def test_only_planc_gets_more_descriptors(run: Run) -> None:
     async def main(stage: Stage) -> list[int]:
         node = await stage.program("n1", "/bin/sleep", "1000")
-        pids = (stage.world._control.supervisor_pid, node._pid())
+        pids = (stage.world._supervisor.supervisor_pid, node._pid())
         return [resource.prlimit(pid, FILES)[0] for pid in pids]
 
     hard = resource.getrlimit(FILES)[1]

@@ -86,7 +86,7 @@ def test_healing_the_pause_of_an_exited_node_is_skipped(run: Run) -> None:
 def test_a_kill_is_indeterminate_if_the_supervisor_dies(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.program("n1", "sleep", "1000")
-        supervisor = stage.world._control.supervisor_pid
+        supervisor = stage.world._supervisor.supervisor_pid
         os.kill(supervisor, signal.SIGSTOP)
         killing = asyncio.ensure_future(node.kill())
         await asyncio.sleep(0)
@@ -137,7 +137,7 @@ def test_an_exit_before_the_request_counts_as_unexpected(run: Run, end: str) -> 
 
     async def main(stage: Stage) -> None:
         node = await stage.program("n1", "sleep", "1000")
-        supervisor = stage.world._control.supervisor_pid
+        supervisor = stage.world._supervisor.supervisor_pid
         os.kill(supervisor, signal.SIGSTOP)
         ending = asyncio.ensure_future(getattr(node, end)())
         await asyncio.sleep(0)

@@ -64,7 +64,7 @@ def test_a_supervisor_without_descriptors_refuses_a_start_and_keeps_its_nodes(ru
     async def main(stage: Stage) -> None:
         first = await stage.program("n1", "sleep", "1000")
         node = stage.place("n2")
-        supervisor = stage.world._control.supervisor_pid
+        supervisor = stage.world._supervisor.supervisor_pid
         before = resource.prlimit(supervisor, resource.RLIMIT_NOFILE)
         # Open descriptors stay open, but no new one above 2 can be opened.
         resource.prlimit(supervisor, resource.RLIMIT_NOFILE, (3, before[1]))

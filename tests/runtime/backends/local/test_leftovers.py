@@ -164,7 +164,7 @@ def test_the_scenario_learns_that_its_supervisor_died(run: Run, mark: str) -> No
     async def main(stage: Stage) -> None:
         node = await stage.program("n1", "sleep", "1000")
         waiting = asyncio.ensure_future(node.wait_exit())
-        os.kill(stage.world._control.supervisor_pid, signal.SIGKILL)
+        os.kill(stage.world._supervisor.supervisor_pid, signal.SIGKILL)
         assert await asyncio.wait_for(waiting, LIMIT) == -9
         assert node.state is NodeState.CRASHED
         assert (await node.kill()).hold is InjectionStatus.SKIPPED

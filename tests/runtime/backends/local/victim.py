@@ -43,8 +43,8 @@ async def main(world: Any) -> None:
     report = {
         "test": os.getpid(),
         "rung": network_mode.select().name,
-        "reaper": world._control.reaper_pid,
-        "supervisor": world._control.supervisor_pid,
+        "reaper": world._supervisor.reaper_pid,
+        "supervisor": world._supervisor.supervisor_pid,
         "plain node supervisor": node_supervisors[0],
         "node supervisor": node_supervisors[2],
         "prefix": getattr(world._network, "prefix", None),

@@ -52,7 +52,7 @@ def is_excused(service, recounts):
         service.order = order
         entry = await service.with_job_found(None)
         entry.acknowledgement = Mock()
-        entry.prompt = change_between((await order()).contents, await service.read())
+        entry.at_response = change_between((await order()).contents, await service.read())
         await service.sleep(JOB_DELAY)
         session = Mock(ledger=service.ledger, stage=restore)
         session.state_with = lambda contents: Mock(contents=contents)

@@ -33,7 +33,7 @@ def run_with(states, acknowledged=(True, True)):
 )
 def test_only_an_acknowledged_row_that_no_job_has_touched_is_lost(alone, in_series, trial, harm):
     late = ExpectedCommits(frozenset([Place(Aspect.CELL, "tasks", "id = 1", "state")]))
-    write = Write(Entry(0, None, Mock(), None, 0, 0, prompt=run_with("new").change, late=late))
+    write = Write(Entry(0, None, Mock(), None, 0, 0, at_response=run_with("new").change, late=late))
     runner = Mock(outcome=lambda run: run.outcome)
     runner.observer.relevance.bookkeeping.notes_in.return_value = ()
     runner.observer.relevance.bookkeeping.histories = ()

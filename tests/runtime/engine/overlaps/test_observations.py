@@ -130,9 +130,9 @@ def test_the_search_after_a_failed_restore_gets_all_its_further_trials(monkeypat
     first, second = (Mock(Pair, entries=entries, pending=[TRIAL] * 30) for _ in range(2))
     first.attempt.side_effect = [[], [], RestoreFailed]
     second.attempt.return_value = []
-    subjects = AsyncMock(under=lambda *_: [])
+    subjects = AsyncMock(with_incidents=lambda *_: [])
     subjects.repeatable_writes.return_value = {}
-    subjects.of.side_effect = [[first], [second]]
+    subjects.without_incidents.side_effect = [[first], [second]]
     monkeypatch.setattr("planc_runtime.optional.overlaps.search.Subjects", lambda *_: subjects)
 
     asyncio.run(FirstStack(new_search(), Mock(), None).run())

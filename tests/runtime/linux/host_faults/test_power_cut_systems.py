@@ -109,7 +109,7 @@ def test_redis_keeps_what_its_policy_says(tmp_path: Path, policy: str, left: set
 async def _syncs(world: Any) -> int:
     """How often the server has synced so far."""
     node = world._nodes["r1"]
-    state = await world._control.request(
+    state = await world._supervisor.request(
         node.incarnation, "host_fault", state=node.host_rules.disk()
     )
     return int(state["met"]["seen"])

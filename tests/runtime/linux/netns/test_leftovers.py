@@ -37,7 +37,7 @@ async def main(world):
     await ClusterFixture(world).start("n1", "n2")
     await world.impair(frozenset({("n1", "n2")}), LinkRule(delay=0.05))
     await world.impair(frozenset({("n2", "n1")}), LinkRule(cut=True))
-    print(world._control.supervisor_pid, flush=True)
+    print(world._supervisor.supervisor_pid, flush=True)
     await asyncio.Event().wait()
 
 LocalBackend().execute(Settings(1, pathlib.Path(sys.argv[1])), main)

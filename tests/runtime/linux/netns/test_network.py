@@ -220,7 +220,7 @@ def test_the_death_of_the_supervisor_is_reported(play: Play) -> None:
         world: Any = scene.world
         await scene.start("n1", "n2")
         lease = await world.impair(BOTH, LinkRule(cut=True))
-        os.kill(world._control.supervisor_pid, 9)
+        os.kill(world._supervisor.supervisor_pid, 9)
         with pytest.raises(CannotRun, match="test network"):
             await world.impair(FORTH, LinkRule(refuse=True))
         assert (await lease.heal()).hold is InjectionStatus.INDETERMINATE

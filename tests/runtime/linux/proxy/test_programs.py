@@ -313,7 +313,7 @@ from planc_runtime.testing.cluster_fixture import ClusterFixture
 async def main(world):
     await ClusterFixture(world).start("n1", "n2")
     await world.impair(frozenset({("n1", "n2")}), LinkRule(cut=True))
-    print(world._control.supervisor_pid, world._network._process.pid, flush=True)
+    print(world._supervisor.supervisor_pid, world._network._process.pid, flush=True)
     await asyncio.Event().wait()
 
 LocalBackend().execute(Settings(1, pathlib.Path(sys.argv[1])), main)

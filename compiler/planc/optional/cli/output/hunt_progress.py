@@ -80,7 +80,8 @@ def _lines_of(finding: Finding, report: Path | None) -> Iterator[str]:
         rows += (*finding.violation.evidence, *(Row("note", each) for each in notes))
         yield from row_lines(rows, shutil.get_terminal_size().columns)
         # These lines are not wrapped, because users copy from them.
-        yield from (f"  {each}" for each in (advisory.advice() if advisory else ()))
+        if advisory:
+            yield from (f"  {each}" for each in advisory.advice())
         yield f"  replay: {finding.replay}"
         if report is not None:
             yield f"  report: {os.path.relpath(report)}"

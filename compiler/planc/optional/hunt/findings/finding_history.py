@@ -91,7 +91,7 @@ class EarlierScenario:
         return _faults_by_cluster(self.node, base) <= _faults_by_cluster(faults, base)
 
     def probably_explains(self, failure: Failure) -> bool:
-        """Return whether it is a known bug whose faults, or harsher ones, a failure has too."""
+        """Return whether this is a known bug, and a failure has the same or harsher faults."""
         if not (self._may_explain(failure) and self.known_bug(failure) and self._faults(failure)):
             return False
         symptoms = set(failure.signature.symptoms)
@@ -102,9 +102,9 @@ class EarlierScenario:
         return self.has_symptom_of(failure) and not (self.is_advisory and failure.advisory is None)
 
     def _faults(self, failure: Failure) -> list[tuple[n.Fault, str]]:
-        """Return the faults of its cause with their clusters, or none if a cluster is unknown."""
-        hits = _hits(self.node, failure.trial.base)
-        own = [(fault, at) for fault, at in hits if set(kinds_in(fault)) <= set(self.kinds)]
+        """Return the saved cause's faults with their clusters, or none if one is unknown."""
+        faults = _faults_with_clusters(self.node, failure.trial.base)
+        own = [(fault, at) for fault, at in faults if set(kinds_in(fault)) <= set(self.kinds)]
         return own if kinds_in(tuple(fault for fault, _ in own)) == self.kinds else []
 
     def _has_faults_within(self, failure: Failure) -> bool:
@@ -112,7 +112,7 @@ class EarlierScenario:
         # The other episodes of a shared cluster have had faults at every cluster.
         rounds = failure.rounds if is_schedule else (failure.culprit,)
         statements = tuple(each.statements for one in rounds for each in one.schedule)
-        injected = [*_hits(statements, failure.trial.base)]
+        injected = [*_faults_with_clusters(statements, failure.trial.base)]
         own = self._faults(failure)
         reset = {cluster for fault, cluster in own if fault.kind == "cut"}
 
@@ -131,7 +131,7 @@ class EarlierScenario:
         )
 
     def harsher_kinds(self, failure: Failure) -> tuple[str, ...]:
-        """Return its kinds of faults, and the harsher ones that it probably explains."""
+        """Return this scenario's kinds of faults, and the kinds that are harsher than those."""
         harsher = (e for fault, _ in self._faults(failure) for e in _with_harsher(fault.kind))
         return (*self.kinds, *harsher)
 
@@ -210,7 +210,7 @@ def _with_harsher(kind: str) -> tuple[str, ...]:
     return _BY_HARSHNESS[_BY_HARSHNESS.index(kind) :] if kind in _BY_HARSHNESS else (kind,)
 
 
-def _hits(statements: object, base: BaseScenario) -> Iterator[tuple[n.Fault, str]]:
+def _faults_with_clusters(statements: object, base: BaseScenario) -> Iterator[tuple[n.Fault, str]]:
     """Yield each fault with each cluster that its targets name."""
     models = base.fault_models
     for fault in walk(statements):

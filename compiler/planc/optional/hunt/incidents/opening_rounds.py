@@ -17,12 +17,12 @@ from planc_runtime.results.summary import ExpectationSummary, FaultSummary, Scen
 from planc_vocabulary.faults import DOWN_KINDS
 from planc_vocabulary.result_kinds import ROUND, ResultKind
 
-_OF_SHORT_LOADS = (ResultKind.CHECK, ResultKind.FLOWS_STOPPED)
+_MAY_PRECEDE_RECOVERY = (ResultKind.CHECK, ResultKind.FLOWS_STOPPED)
 _ADDED_AT_END = (ResultKind.UNEXPECTED_EXIT, ResultKind.CRASH_LOOP)
 
 
 class Outcome(Enum):
-    """In the order in which they stand for several episodes."""
+    """If several episodes are shown as one, the outcome that is listed first is shown."""
 
     FAILED = "FAILED"
     INCONCLUSIVE = "inconclusive"
@@ -68,12 +68,12 @@ def undecided_in_rounds(summary: ScenarioSummary) -> dict[int, ExpectationSummar
     passed, undecided = set[str](), {}
     passes_next: set[str] = set()
     for position, each in reversed(list(enumerate(summary.expectations))):
-        is_early = each.kind in _OF_SHORT_LOADS and each.line in passes_next
-        is_thin = each.kind is ResultKind.VACUOUS and each.text in passed
+        is_early = each.kind in _MAY_PRECEDE_RECOVERY and each.line in passes_next
+        has_later_pass = each.kind is ResultKind.VACUOUS and each.text in passed
         if each.result == "passed":
             passed.add(each.text)
             passes_next.add(each.line)
-        elif each.result == "failed" or not (is_early or is_thin):
+        elif each.result == "failed" or not (is_early or has_later_pass):
             undecided[position] = each
         elif each.kind is ResultKind.FLOWS_STOPPED:
             # Flows that stop in two loads in a row show lasting damage.

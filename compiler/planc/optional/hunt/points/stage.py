@@ -1,4 +1,8 @@
-"""Driver of the points stage, which gives each subject clusters until all its trials have run."""
+"""The stage of a hunt that injects a fault at each I/O step of a subject, such as one operation.
+
+A `Job` holds what is known about one subject. A `Task` is one cluster on which a thread runs some
+of that job's trials.
+"""
 
 from __future__ import annotations
 

@@ -55,12 +55,14 @@ class ScheduleOrder:
         if not budget.deterministic:
             generator.window_limit = budget.remaining() * _WINDOW_SHARE * 1000
         is_late = budget.is_in_last_stage(self.generated)
-        extras = [
-            (base, kind)
-            for base in (bases if is_late else ())
-            for kind in unclaimed_kinds(base)
-            if kind not in generator.unsupported
-        ]
+        extras = []
+        if is_late:
+            extras = [
+                (base, kind)
+                for base in bases
+                for kind in unclaimed_kinds(base)
+                if kind not in generator.unsupported
+            ]
         if not extras:
             number = self._count("claimed")
             base = bases[(number - 1) % len(bases)]

@@ -66,12 +66,12 @@ def _folded(
 def _signature(bound: BoundRequests, step: Step) -> object:
     """Return what two requests for the same operation have in common."""
     # Without a text, only the constants tell the closing of a task from its reopening.
-    has_telling_constants = not step.has_number or bound.subject(step) is not None
+    has_distinctive_constants = not step.has_number or bound.subject(step) is not None
 
     def kind(slot: Slot) -> object:
         if isinstance(slot.origin, Unique | Given):
             return type(slot.options[0])
-        return slot.recorded if has_telling_constants or slot.is_choice else None
+        return slot.recorded if has_distinctive_constants or slot.is_choice else None
 
     flags = tuple(leaf for leaf in leaves(step.body) if not isinstance(leaf[1], Slot | Document))
     return step.form, step.graphql, flags, tuple(map(kind, step.slots))

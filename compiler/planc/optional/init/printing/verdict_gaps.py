@@ -1,4 +1,7 @@
-"""The gaps of a generated plan that are too large for a pass."""
+"""What `planc init` could not observe, and what a plan must check in order to pass.
+
+Each gap becomes an `expect reached` line, which keeps the generated scenario from passing.
+"""
 
 from __future__ import annotations
 

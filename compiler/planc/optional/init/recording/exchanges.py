@@ -71,6 +71,7 @@ class Recording:
     """One sentence for each thing that the source lacks, or that was left out."""
     made_at: datetime = field(default_factory=lambda: datetime.now(UTC))
     is_guessed: bool = False
+    """Whether planc has made up the requests, because the user has recorded none."""
 
 
 def header(headers: Headers, name: str) -> str:

@@ -54,7 +54,9 @@ class OpenPort:
         return 200 <= self.status < 300
 
 
-class Order(NamedTuple):
+class PortSearch(NamedTuple):
+    """The arguments of `observe`, which runs in another process."""
+
     services: Sequence[str]
     is_last_attempt: bool
 
@@ -73,12 +75,12 @@ class _Activity:
         return time.monotonic() > self._since + _IDLE_WITHIN
 
 
-def observe(order_file: str, *groups: Any) -> bool:
-    """Replace a pickled `Order` with the ports of each service, the likeliest first.
+def observe(search_file: str, *groups: Any) -> bool:
+    """Replace a pickled `PortSearch` with the ports of each service, the likeliest first.
 
     Return whether a port is usable. Only a scenario that fails summarizes the logged errors.
     """
-    services, is_last_attempt = pickle.loads(Path(order_file).read_bytes())
+    services, is_last_attempt = pickle.loads(Path(search_file).read_bytes())
     deadline = time.monotonic() + OPENS_WITHIN
     answers: dict[EntryPoint, OpenPort] = {}
     settled: set[EntryPoint] = set()
@@ -91,17 +93,17 @@ def observe(order_file: str, *groups: Any) -> bool:
             }
             for entry_point in entry_points - settled:
                 answer, is_final = probed(addresses[entry_point.service], entry_point)
-                answers |= {entry_point: answer} if answer else {}
-                settled |= {entry_point} if is_final else set()
+                if answer:
+                    answers[entry_point] = answer
+                if is_final:
+                    settled.add(entry_point)
             answers = {
                 entry_point: each
                 for entry_point, each in answers.items()
                 if entry_point in entry_points
             }
             # The first command is the service. A worker may offer its metrics long before that.
-            own = [
-                each for entry_point, each in answers.items() if entry_point.service == services[0]
-            ]
+            own = _ports_of(services[0], answers)
             if entry_points <= settled and any(each.is_success for each in own):
                 break
             if any(each.path or each.number < FIRST_RANDOM_PORT for each in own):
@@ -114,18 +116,17 @@ def observe(order_file: str, *groups: Any) -> bool:
                 # The scenario reports the exit, unless the command has left a daemon behind.
                 deadline = min(deadline, time.monotonic() + _DAEMON_OPENS_WITHIN)
             time.sleep(_POLL_SECONDS)
-    ports = {
-        name: _ranked(
-            [each for entry_point, each in answers.items() if entry_point.service == name]
-        )
-        for name in services
-    }
-    Path(order_file).write_bytes(pickle.dumps(ports))
+    ports = {name: _ranked(_ports_of(name, answers)) for name in services}
+    Path(search_file).write_bytes(pickle.dumps(ports))
     return any(ports.values()) and main_port(ports).status < 500
 
 
 def main_port(ports: Mapping[str, Sequence[OpenPort]]) -> OpenPort:
     return next(each for some in ports.values() for each in some)
+
+
+def _ports_of(service: str, answers: Mapping[EntryPoint, OpenPort]) -> list[OpenPort]:
+    return [each for entry_point, each in answers.items() if entry_point.service == service]
 
 
 def _likely(ports: Sequence[int]) -> Sequence[int]:
@@ -153,7 +154,8 @@ def probed(address: str, entry_point: EntryPoint) -> tuple[OpenPort | None, bool
         return OpenPort(entry_point.port), True
     answers = []
     # A service that answers every path has no health check to find.
-    for path in (*(() if 200 <= unknown < 300 else _HEALTH_PATHS), "/"):
+    candidates = ("/",) if 200 <= unknown < 300 else (*_HEALTH_PATHS, "/")
+    for path in candidates:
         try:
             answer = OpenPort(entry_point.port, path, status(path))
         except (NotSent, NoResponse, TimeoutError):

@@ -142,12 +142,12 @@ class ServiceProject:
         may_set_port = lacks_port and not is_expected
 
         def with_ports(started: StartLibrary) -> StartLibrary:
-            order = first_start.Order(started.names, started is with_port or not may_set_port)
+            search = first_start.PortSearch(started.names, started is with_port or not may_set_port)
 
             def when_up(cluster: HeldCluster, answer: object) -> None:
                 ports = cast(_Ports, answer)
                 number = main_port(ports).number
-                if not order.is_last_attempt and number >= FIRST_RANDOM_PORT:
+                if not search.is_last_attempt and number >= FIRST_RANDOM_PORT:
                     raise _RandomPort(f"port {number} may be random")
                 for line in _listeners(ports):
                     announce(line)
@@ -155,7 +155,7 @@ class ServiceProject:
                     unsaved = {self._library: self._text(replace(started, ports=ports))}
                     use(library_stack(self._root, self._library, unsaved), cluster)
 
-            return replace(started, ports=self._ports(sessions, started, order, when_up))
+            return replace(started, ports=self._ports(sessions, started, search, when_up))
 
         announce("starting the service in a test network, on a copy of its files")
         try:
@@ -173,7 +173,7 @@ class ServiceProject:
         self,
         sessions: StackSessions,
         library: StartLibrary,
-        order: first_start.Order,
+        search: first_start.PortSearch,
         when_up: Callable[[HeldCluster, object], None],
     ) -> _Ports:
         def plan(file: PurePath) -> str:
@@ -182,7 +182,7 @@ class ServiceProject:
             return f'plan "Survey"\n{self.project.use}\n{scenario}\n'
 
         unsaved = {self._library: self._text(library)}
-        result = replace(sessions, unsaved=unsaved).run(plan, order, when_up)
+        result = replace(sessions, unsaved=unsaved).run(plan, search, when_up)
         ports, logs = result.answer, f"its log is below {sessions.reports}"
         if not result.has_passed and result.summary and result.summary.exits:
             raise _NoPort(_described(result.summary.exits[0], logs))

@@ -209,7 +209,10 @@ class _Reader:
         """Add the tests that an unknown program may find, by the conventions for their names."""
         for folder in folders or [""]:
             below = list(data_files.data_below(self.tree, folder))
-            for path in list(filter(_OTHER_TESTS.search, below)) or (below if folder else ()):
+            tests = list(filter(_OTHER_TESTS.search, below))
+            if folder and not tests:
+                tests = below
+            for path in tests:
                 self.found.units.add(self.files([path]))
         self._add_python_tests(set(), folders, by_name=False)
 

@@ -49,7 +49,7 @@ def apply(patches: Patches) -> None:
             patches.function(module, name, per_process(real, simulated, nodes_only=True))
     _guard_method(patches, subprocess.Popen, "__init__", "start a subprocess", _CHILDREN)
     patches.function(asyncio, "as_completed", _as_completed(asyncio.as_completed))
-    _run_workers_by_the_loop(patches)
+    _run_worker_threads_by_the_loop(patches)
 
 
 def _ignore_putenv(process: Process, name: Any, value: Any = None) -> None:
@@ -130,7 +130,7 @@ def _as_completed(real: Any) -> Any:
     return per_process(real, simulated)
 
 
-def _run_workers_by_the_loop(patches: Patches) -> None:
+def _run_worker_threads_by_the_loop(patches: Patches) -> None:
     """Route anyio's worker threads, which run Starlette's sync handlers, through the loop."""
 
     def patch(module: Any) -> None:

@@ -45,7 +45,7 @@ def _number(process: Process) -> int:
 
 def _threads(process: Process) -> list[threading.Thread]:
     """List the node's threads: the event loop's thread and those that the node has started."""
-    own = (process.pid * 1000 + worker.number for worker in process.threads.workers)
+    own = (process.pid * 1000 + sim_thread.number for sim_thread in process.threads.started)
     active: Any = vars(threading)["_active"]
     return [threading.main_thread(), *(active[number] for number in own if number in active)]
 
@@ -63,25 +63,25 @@ def _wrap_thread_method(real: Any, simulated: Any) -> Any:
 def _start(process: Process, thread: Any) -> None:
     if thread._started.is_set():
         raise RuntimeError("threads can only be started once")
-    thread.planc_worker = process.threads.start(thread)
+    thread.planc_sim_thread = process.threads.start(thread)
     thread._started.set()
 
 
-def _worker(thread: Any) -> SimThread | None:
-    worker: SimThread | None = vars(thread).get("planc_worker")
-    return worker
+def _sim_thread_of(thread: Any) -> SimThread | None:
+    sim_thread: SimThread | None = vars(thread).get("planc_sim_thread")
+    return sim_thread
 
 
 def _join(process: Process, thread: Any, timeout: float | None = None) -> None:
-    worker = _worker(thread)
-    if worker is None:
+    sim_thread = _sim_thread_of(thread)
+    if sim_thread is None:
         raise RuntimeError("cannot join thread before it is started")
-    if worker is process.threads.running:
+    if sim_thread is process.threads.running:
         raise RuntimeError("cannot join current thread")
-    if worker.ended.acquire(timeout=-1 if timeout is None else max(timeout, 0)):
-        worker.ended.release()
+    if sim_thread.ended.acquire(timeout=-1 if timeout is None else max(timeout, 0)):
+        sim_thread.ended.release()
 
 
 def _is_alive(process: Process, thread: Any) -> bool:
-    worker = _worker(thread)
-    return thread is threading.main_thread() or (worker is not None and not worker.done)
+    sim_thread = _sim_thread_of(thread)
+    return thread is threading.main_thread() or (sim_thread is not None and not sim_thread.done)

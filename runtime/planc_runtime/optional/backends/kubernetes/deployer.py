@@ -158,7 +158,8 @@ class Deployer:
         body["metadata"].pop("namespace", None)
         spec = body["spec"] if isinstance(body.get("spec"), dict) else {}
         templates = [spec.get("template"), *(spec.get("volumeClaimTemplates") or [])]
-        for part in (body, *(templates if body["kind"] in _CONTROLLERS else ())):
+        parts = [body, *templates] if body["kind"] in _CONTROLLERS else [body]
+        for part in parts:
             if isinstance(part, dict):
                 metadata = part["metadata"] = part.get("metadata") or {}
                 ours = {**self._run.labels, DEPLOYED_LABEL: "true"}

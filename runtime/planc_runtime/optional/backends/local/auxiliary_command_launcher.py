@@ -30,8 +30,8 @@ _LAST_EXIT = 1.0
 class SupervisedCommand:
     """A command under a node supervisor; see `interfaces.backend.RunningCommand`."""
 
-    def __init__(self, control: SupervisorClient, incarnation: Incarnation) -> None:
-        self._control = control
+    def __init__(self, supervisor: SupervisorClient, incarnation: Incarnation) -> None:
+        self._supervisor = supervisor
         self._incarnation = incarnation
 
     @property
@@ -42,15 +42,15 @@ class SupervisedCommand:
         return await asyncio.shield(self._incarnation.done)
 
     async def kill(self) -> None:
-        await self._control.send(self._incarnation, "kill", save=0)
+        await self._supervisor.send(self._incarnation, "kill", save=0)
         await asyncio.shield(self._incarnation.ended)
 
 
 class CommandLauncher:
     """The launcher of a world's commands."""
 
-    def __init__(self, control: SupervisorClient, settings: Settings) -> None:
-        self._control = control
+    def __init__(self, supervisor: SupervisorClient, settings: Settings) -> None:
+        self._supervisor = supervisor
         self._directory, self._faults = settings.directory, settings.faults
         self._numbers = itertools.count(1)
         self._ends: defaultdict[str, set[asyncio.Future[Any]]] = defaultdict(set)
@@ -94,7 +94,7 @@ class CommandLauncher:
             if report is not None and launch is not None:
                 files["accesses"] = {"directory": str(launch.info.data), "report": str(report)}
                 files["defers_signals"] = True
-            incarnation = await self._control.start(
+            incarnation = await self._supervisor.start(
                 f"{host}#command-{next(self._numbers)}",
                 [program, *arguments],
                 env,
@@ -113,7 +113,7 @@ class CommandLauncher:
             if record_sync is not None:
                 relay = asyncio.ensure_future(self._relay_syncs(incarnation, record_sync))
                 incarnation.ended.add_done_callback(lambda _: relay.cancel())
-            return SupervisedCommand(self._control, incarnation)
+            return SupervisedCommand(self._supervisor, incarnation)
 
         if command.setup is None or launch is None:
             return await start(None)
@@ -133,7 +133,7 @@ class CommandLauncher:
             return "a fault has changed the node's clock"
         if is_sandboxed:
             return "the files of a `sandbox` belong to one scenario"
-        if "slow_disk" not in self._control.capabilities:
+        if "slow_disk" not in self._supervisor.capabilities:
             return "this host does not let planc observe system calls"
         # Such a process would keep the files of the directory that a copy replaces.
         if await self.has_left_process(host):
@@ -148,4 +148,4 @@ class CommandLauncher:
     async def _relay_syncs(self, command: Incarnation, record_sync: RecordSync) -> None:
         while True:
             await record_sync(await command.syncs.get())
-            await self._control.send(command, "synced")
+            await self._supervisor.send(command, "synced")

@@ -84,14 +84,14 @@ class LocalWorld(InterceptedWorld):
     name = "local"
     real_time = True
 
-    def __init__(self, settings: Settings, network: Network, control: SupervisorClient) -> None:
-        self.capabilities = ON_ANY_NETWORK | network.capabilities | control.capabilities
-        self.missing = {**network.missing, **control.missing}
+    def __init__(self, settings: Settings, network: Network, supervisor: SupervisorClient) -> None:
+        self.capabilities = ON_ANY_NETWORK | network.capabilities | supervisor.capabilities
+        self.missing = {**network.missing, **supervisor.missing}
         self._settings = settings
         self._network = network
-        self._control = control
-        self._host_faults = LocalHostFaults(control, settings.seed)
-        self._commands = CommandLauncher(control, settings)
+        self._supervisor = supervisor
+        self._host_faults = LocalHostFaults(supervisor, settings.seed)
+        self._commands = CommandLauncher(supervisor, settings)
         self._children = ServerChildren()
         self._cpu_meter = CpuWaitMeter()
         self._nodes: dict[str, LocalNode] = {}
@@ -112,8 +112,8 @@ class LocalWorld(InterceptedWorld):
         logs = settings.directory / "logs"
         make_folder(settings.directory / "data")
         make_folder(logs)
-        network, control = await open_network(settings, logs / _SUPERVISOR_LOG)
-        world = cls(settings, network, control)
+        network, supervisor = await open_network(settings, logs / _SUPERVISOR_LOG)
+        world = cls(settings, network, supervisor)
         try:
             world._keep_from_neighbours()
         except CannotRun:
@@ -129,7 +129,7 @@ class LocalWorld(InterceptedWorld):
         elif Seat.current is not None:
             temporary = command_line.temporary_variables().values()
             own = [str(self._settings.directory.resolve()), *temporary]
-            self._control.seat = {"folder": str(Seat.current.folder), "own": own}
+            self._supervisor.seat = {"folder": str(Seat.current.folder), "own": own}
 
     def now(self) -> float:
         return self._loop.time() - self._started_at
@@ -137,10 +137,10 @@ class LocalWorld(InterceptedWorld):
     @property
     def broken(self) -> str | None:
         """A description of the failure if the supervisor or the proxy was terminated externally."""
-        if self._control.lost:
+        if self._supervisor.lost:
             return (
-                f"the supervisor of the nodes (pid {self._control.supervisor_pid}) was terminated "
-                "externally"
+                f"the supervisor of the nodes (pid {self._supervisor.supervisor_pid}) was "
+                "terminated externally"
             )
         return self._network.broken
 
@@ -205,7 +205,7 @@ class LocalWorld(InterceptedWorld):
         self._name_host(name, address, placement.address6, is_node=True)
         self._nodes[name] = LocalNode(
             placement,
-            self._control,
+            self._supervisor,
             self._settings.directory,
             self._require_free,
             self._watched_files(placement),
@@ -271,7 +271,7 @@ class LocalWorld(InterceptedWorld):
         return await self._network.impair_port(pairs, rule, ports)
 
     async def pause(self, node: str) -> FaultHandle:
-        return await pause_fault.pause(self._nodes[node], self._control)
+        return await pause_fault.pause(self._nodes[node], self._supervisor)
 
     async def send_signal(self, node: str, name: str) -> Evidence:
         return await self._nodes[node].signal(name)
@@ -441,11 +441,11 @@ class LocalWorld(InterceptedWorld):
         try:
             await self._end_nodes(grace + _KILL_TIMEOUT)
             until = max(start + _KILL_TIMEOUT, time.monotonic()) + _CLOSE_TIMEOUT
-            await self._control.close(max(_CLOSE_TIMEOUT, until - time.monotonic()))
+            await self._supervisor.close(max(_CLOSE_TIMEOUT, until - time.monotonic()))
             await _require_ended(running, max(until, time.monotonic() + _EXIT_TIMEOUT))
         finally:
             # Without this, a second Ctrl-C would leave the nodes running until this process exits.
-            self._control.drop()
+            self._supervisor.drop()
             self._network.close()
             self._close_watches()
             self._until_end.close()

@@ -35,8 +35,8 @@ if TYPE_CHECKING:
 class LocalHostFaults:
     """The injector of host faults for one local world."""
 
-    def __init__(self, control: SupervisorClient, seed: int) -> None:
-        self._control = control
+    def __init__(self, supervisor: SupervisorClient, seed: int) -> None:
+        self._supervisor = supervisor
         self._flips = BitFlipper(seed)
         self.ready: defaultdict[str, float] = defaultdict(lambda: NOT_READY)
         """The time of day at which each node was first ready."""
@@ -140,4 +140,4 @@ class LocalHostFaults:
         """Send a state to the node supervisor. Return None if the node has no running process."""
         if node.incarnation is None:
             return None
-        return await self._control.request(node.incarnation, "host_fault", state=state)
+        return await self._supervisor.request(node.incarnation, "host_fault", state=state)

@@ -117,11 +117,11 @@ async def _open_loopback(
 ) -> tuple[Network, SupervisorClient]:
     address_range = AddressRange.take()
     try:
-        control = await _start(address_range.socket, mode, settings, log)
+        supervisor = await _start(address_range.socket, mode, settings, log)
     except BaseException:
         address_range.release()
         raise
-    return Loopback(address_range, mode.missing), control
+    return Loopback(address_range, mode.missing), supervisor
 
 
 async def _open_redirect(
@@ -130,16 +130,16 @@ async def _open_redirect(
     address_range = AddressRange.take()
     network = RedirectNetwork(address_range, mode, str(settings.seed))
     try:
-        control = await _start(address_range.socket, mode, settings, log)
+        supervisor = await _start(address_range.socket, mode, settings, log)
         try:
             network.begin()
         except BaseException:
-            control.drop()
+            supervisor.drop()
             raise
     except BaseException:
         network.close()
         raise
-    return network, control
+    return network, supervisor
 
 
 async def _open_netns(
@@ -148,11 +148,11 @@ async def _open_netns(
     parent_end, child_end = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     with child_end:
         try:
-            control = await _start(child_end, mode, settings, log)
+            supervisor = await _start(child_end, mode, settings, log)
         except BaseException:
             parent_end.close()
             raise
-    return NetnsNetwork(NetnsClient(parent_end), mode, str(settings.seed)), control
+    return NetnsNetwork(NetnsClient(parent_end), mode, str(settings.seed)), supervisor
 
 
 async def _start(

@@ -40,7 +40,7 @@ class LocalNode:
     def __init__(
         self,
         placement: Placement,
-        control: SupervisorClient,
+        supervisor: SupervisorClient,
         directory: Path,
         require_free: Callable[[Placement], None],
         files: dict[str, Any] | None,
@@ -50,7 +50,7 @@ class LocalNode:
         self._placement = placement
         self.log = LocalLog(placement)
         self.files = LocalFiles(placement)
-        self._control = control
+        self._supervisor = supervisor
         self._directory = directory
         self._require_free = require_free
         self._files = files
@@ -143,7 +143,7 @@ class LocalNode:
             )
             self._coverage.starting(argv[0])
         try:
-            return await self._control.start(
+            return await self._supervisor.start(
                 key,
                 argv,
                 env,
@@ -172,7 +172,7 @@ class LocalNode:
         self._requested_state = NodeState.STOPPED
         number = signal.Signals[self._policy.signal]
         await self._save_coverage(incarnation, number)
-        await self._control.send(
+        await self._supervisor.send(
             incarnation, "stop", signal=int(number), kill_after=self._policy.kill_after
         )
         end = await asyncio.shield(incarnation.ended)
@@ -203,7 +203,7 @@ class LocalNode:
             return self._already_down()
         self._requested_state = NodeState.CRASHED
         await self._save_coverage(incarnation, signal.SIGKILL)
-        await self._control.send(incarnation, "kill", save=SAVE_TIMEOUT)
+        await self._supervisor.send(incarnation, "kill", save=SAVE_TIMEOUT)
         return self._ended(await asyncio.shield(incarnation.ended), "SIGKILL")
 
     async def kill_with_stack_traces(self) -> list[StackDump]:
@@ -218,7 +218,7 @@ class LocalNode:
             try:
                 return await asyncio.to_thread(dump_stacks, root, self.log.path)
             finally:
-                await self._control.send(incarnation, "kill", save=SAVE_TIMEOUT)
+                await self._supervisor.send(incarnation, "kill", save=SAVE_TIMEOUT)
                 await asyncio.shield(incarnation.ended)
 
     @property
@@ -251,7 +251,7 @@ class LocalNode:
         if incarnation is None:
             return self._already_down()
         number = signal.Signals[f"SIG{name}"]
-        reply = await self._control.request(incarnation, "signal", signal=int(number))
+        reply = await self._supervisor.request(incarnation, "signal", signal=int(number))
         if reply is None or not reply["pids"]:
             return skipped(f"{self._placement.name} exited before it received SIG{name}")
         pids = reply["pids"]
@@ -268,7 +268,7 @@ class LocalNode:
         # A node supervisor that is starting takes the saved journal over.
         async with self._starting:
             running, state = self.incarnation, {"what": "sync", "path": path}
-            if not (running and await self._control.request(running, "host_fault", state=state)):
+            if not (running and await self._supervisor.request(running, "host_fault", state=state)):
                 sync_saved(self._files["data"], self._files["store"], path)
 
     async def wait_exit(self) -> int:

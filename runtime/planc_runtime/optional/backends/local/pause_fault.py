@@ -13,17 +13,17 @@ _TIMEOUT = 5.0
 """Seconds within which every process must be seen stopped, or running again."""
 
 
-async def pause(node: LocalNode, control: SupervisorClient) -> PauseHandle:
+async def pause(node: LocalNode, supervisor: SupervisorClient) -> PauseHandle:
     """Send SIGSTOP to all processes of the node and read their state back."""
-    return PauseHandle(node, await _stop(node, control), lambda: _resume(node, control))
+    return PauseHandle(node, await _stop(node, supervisor), lambda: _resume(node, supervisor))
 
 
-async def _stop(node: LocalNode, control: SupervisorClient) -> Evidence:
+async def _stop(node: LocalNode, supervisor: SupervisorClient) -> Evidence:
     name = node.placement.name
     if node.incarnation is None:
         return skipped(f"{name} was already {node.state.value}")
     node.pauses += 1
-    reply = await control.request(node.incarnation, "pause", within=_TIMEOUT)
+    reply = await supervisor.request(node.incarnation, "pause", within=_TIMEOUT)
     if reply is None:
         return skipped(f"{name} exited before it could be paused")
     if not reply["done"]:
@@ -31,9 +31,9 @@ async def _stop(node: LocalNode, control: SupervisorClient) -> Evidence:
     return installed(f"{_pids(reply)} in state T", pids=reply["pids"])
 
 
-async def _resume(node: LocalNode, control: SupervisorClient) -> Evidence | None:
+async def _resume(node: LocalNode, supervisor: SupervisorClient) -> Evidence | None:
     assert node.incarnation is not None
-    reply = await control.request(node.incarnation, "resume", within=_TIMEOUT)
+    reply = await supervisor.request(node.incarnation, "resume", within=_TIMEOUT)
     if reply is None:
         return None
     if not reply["done"]:

@@ -120,19 +120,19 @@ class SupervisorClient:
         parent_socket.setblocking(False)
         with child_socket, log.open("ab") as errors:
             supervisor = _start_supervisor(child_socket, config, errors)
-        control = cls(supervisor, parent_socket)
+        client = cls(supervisor, parent_socket)
         try:
-            await control._ready
+            await client._ready
         except ConnectionError:
-            await control.close()
+            await client.close()
             raise CannotRun(
                 f"the supervisor exited during its start (status {supervisor.returncode})",
                 help=f"see its log, {log}",
             ) from None
         except BaseException:
-            control.drop()
+            client.drop()
             raise
-        return control
+        return client
 
     @property
     def reaper_pid(self) -> int:

@@ -124,8 +124,10 @@ class FootprintSearch:
             return
         self._job_states.update((selection.table, each) for each in states)
         states = [row_states.at_least_once(each, [e for e, _ in early]) for each in states]
-        for state in (states or (row_states.presumed_results(settled) if is_new else []))[:1]:
-            yield _Finding(replace(selection, condition=state), is_job=True)
+        if is_new and not states:
+            states = row_states.presumed_results(settled)
+        if states:
+            yield _Finding(replace(selection, condition=states[0]), is_job=True)
 
     def _of_subject(self, numbers: Sequence[int]) -> Iterator[_Finding]:
         anchors = self._anchors(self._before, numbers)

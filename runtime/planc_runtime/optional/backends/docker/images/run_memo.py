@@ -1,4 +1,4 @@
-"""Record of the builds and pulls of a run, which its scenarios and worker processes share."""
+"""Record of the builds and pulls of a run, which its scenarios and xdist workers share."""
 
 from __future__ import annotations
 

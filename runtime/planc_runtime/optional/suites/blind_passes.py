@@ -33,7 +33,7 @@ class BlindPass:
 
 
 @dataclass(slots=True)
-class Control:
+class BlindPassCheck:
     command: SuiteCommand
     overload: OverloadMonitor
     executions: Sequence[Execution]
