@@ -18,6 +18,8 @@ class Language(StrEnum):
     """Includes C++."""
 
 
+COMPILED = frozenset({Language.GO, Language.RUST, Language.C})
+"""The languages whose programs are built with counters, and list the files that they contain."""
 _SUFFIXES = {
     Language.PYTHON: ".py",
     Language.GO: ".go",

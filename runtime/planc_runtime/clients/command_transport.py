@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from planc_host import project_environment
+from planc_runtime.backend_support.launch import command_coverage
 from planc_runtime.backend_support.seat import require_host
 from planc_runtime.clients.errors import NoResponse, NotSent, Unsendable
 from planc_runtime.clients.outcome import build_reply
@@ -24,6 +25,7 @@ from planc_runtime.interfaces.node_commands import (
     NODE_PROGRAMS,
     CommandResult,
     NotStarted,
+    Unmeasured,
 )
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
@@ -43,6 +45,7 @@ class CommandTransport:
         self.sent = False
         self.environment: dict[str, str] | None = None
         """The environment of a load's commands. A call finds its own, after the steps before it."""
+        self._skipped: set[str] = set()
 
     async def prepare(self, endpoint: Endpoint) -> None:
         """Look up the project's environment once, instead of within each operation's latency."""
@@ -53,7 +56,14 @@ class CommandTransport:
         request = operation.build({**endpoint.names, **scope})
         assert isinstance(request, Command)
         self.sent = False
-        fields = await self._run_in_node(endpoint, request.argv) or await run(request.argv, self)
+        is_load = self.environment is not None
+        if is_load:
+            self._skip_coverage(Unmeasured.LOAD, operation, request.argv)
+        fields = await self._run_in_node(endpoint, request.argv)
+        if fields is None:
+            fields = await run(request.argv, self, is_measured=not is_load)
+        else:
+            self._skip_coverage(Unmeasured.CONTAINER, operation, request.argv)
         succeeded = fields["exit"] == 0 or fields["exit"] in operation.value_statuses
         outcome = Outcome.OK if succeeded else Outcome.UNKNOWN
         is_cut = len(fields["output"].encode(errors="replace")) >= MAX_OUTPUT
@@ -62,6 +72,14 @@ class CommandTransport:
         if reply.outcome is not Outcome.OK:
             reply.error_class = reply.error_class or ReplyClass.ERROR
         return reply
+
+    def _skip_coverage(
+        self, kind: Unmeasured, operation: OperationSpec, argv: tuple[str, ...]
+    ) -> None:
+        """Record only the first command of an operation, because that searches for its files."""
+        if operation.name not in self._skipped:
+            self._skipped.add(operation.name)
+            command_coverage.skip(kind, argv, Path.cwd(), self.environment or os.environ)
 
     async def _run_in_node(self, endpoint: Endpoint, argv: tuple[str, ...]) -> CommandResult | None:
         """Run a command inside its node. Return None if it belongs on the client's host."""
@@ -89,7 +107,11 @@ def _environment(folder: Path | None) -> dict[str, str]:
 
 
 async def run(
-    argv: tuple[str, ...], transport: CommandTransport | None = None, folder: Path | None = None
+    argv: tuple[str, ...],
+    transport: CommandTransport | None = None,
+    folder: Path | None = None,
+    *,
+    is_measured: bool = False,
 ) -> dict[str, Any]:
     """Run a program to completion, and return exit, output and errors.
 
@@ -100,6 +122,8 @@ async def run(
     env = (transport and transport.environment) or _environment(folder)
     if prefix and shutil.which(argv[0], path=env["PATH"]) is None:
         raise NotSent(f"{argv[0]}: {os.strerror(errno.ENOENT)}")
+    if is_measured:
+        env = env | command_coverage.measure(argv, folder or Path.cwd(), env)
     if transport is not None:
         # The program can be running before the call below returns.
         transport.sent = True

@@ -13,12 +13,19 @@ from pathlib import Path
 from types import ModuleType
 
 from planc_formats.git_blob_hashes import blob_hash
-from planc_runtime.code_coverage import node_folder, omissions
+from planc_runtime.code_coverage import command_omissions, node_folder, omissions
+from planc_runtime.code_coverage.command_journal import CommandEntry, read_commands
 from planc_runtime.code_coverage.node_folder import IMAGE_FILES, Journal, NodeFolder, node_folders
 from planc_runtime.code_coverage.readers import gcov, go, jacoco, llvm, python, v8
 from planc_runtime.code_coverage.readers.tools import Unreadable
 from planc_runtime.code_coverage.source_tree import SourceTree
-from planc_runtime.results.scenario_coverage import FOLDER, FileCoverage, ScenarioCoverage
+from planc_runtime.results.scenario_coverage import (
+    FOLDER,
+    FileCoverage,
+    Omission,
+    OmissionKind,
+    ScenarioCoverage,
+)
 from planc_vocabulary.source_languages import Language, language_of
 
 _READERS = (python, go, v8, jacoco, llvm, gcov)
@@ -51,8 +58,11 @@ def convert(
             record.awaited_nodes.append(node.path.name)
         else:
             _add_node(record, node, tree)
-    if not nodes:
+    commands = read_commands(folder)
+    if not nodes and not commands:
         _add_unattributed(record, folder, tree)
+    for path in dict.fromkeys(each.data_folder(folder) for each in commands):
+        _add_commands(record, path, [e for e in commands if e.data_folder(folder) == path], tree)
     return record
 
 
@@ -75,6 +85,29 @@ def _add_node(record: ScenarioCoverage, node: NodeFolder, tree: SourceTree) -> N
     shutil.rmtree(node.path / IMAGE_FILES, ignore_errors=True)
 
 
+def _add_commands(
+    record: ScenarioCoverage, folder: Path, commands: Sequence[CommandEntry], tree: SourceTree
+) -> None:
+    """Add the data of the commands of one program."""
+    measured = [each for each in commands if each.unmeasured is None]
+    journal = Journal("exec", list(dict.fromkeys(each.folder for each in measured)))
+    programs = (program for each in measured for program in command_omissions.programs_of(each))
+    journal.programs = list(dict.fromkeys(programs))
+    data, of_nodes = NodeFolder(folder, journal), record.files.keys() - record.by_commands
+    languages = {record.files[path].language for path in of_nodes}
+    paths, errors = _read(record, tree, {each: each.read(data, tree) for each in _READERS})
+    record.by_commands.update(paths.keys() - of_nodes)
+    record.omissions += (
+        Omission(kind=OmissionKind.NOT_MEASURED, node=journal.node, text=text) for text in errors
+    )
+    for command in commands:
+        if not errors or command.unmeasured is not None:
+            record.omissions += command_omissions.of_command(command, data, tree, paths, languages)
+    # With several programs, it is unknown which of them contains a file.
+    if len(journal.programs) == 1:
+        record.omissions += omissions.outdated(data, tree, paths)
+
+
 def _add_unattributed(record: ScenarioCoverage, folder: Path, tree: SourceTree) -> None:
     """Read data that belongs to no single node: that of a simulation, or of an earlier release."""
     everything = NodeFolder(folder, Journal(""))
@@ -89,6 +122,19 @@ def _add(
     tree: SourceTree,
     readings: Mapping[ModuleType, Iterator[tuple[str, FileCoverage]]],
 ) -> None:
+    paths, errors = _read(record, tree, readings)
+    record.by_commands.difference_update(paths)
+    if node.journal.service:
+        record.by_service.setdefault(node.journal.service, set()).update(paths)
+    record.omissions += omissions.of_node(node, tree, paths, errors)
+
+
+def _read(
+    record: ScenarioCoverage,
+    tree: SourceTree,
+    readings: Mapping[ModuleType, Iterator[tuple[str, FileCoverage]]],
+) -> tuple[dict[str, Language], list[str]]:
+    """Add files to the record. Return their languages, and the errors of the readers."""
     paths, errors = {}, []
     for reader, reading in readings.items():
         try:
@@ -104,6 +150,4 @@ def _add(
         except (OSError, ValueError, KeyError, SyntaxError) as error:
             # A node can write anything into its folder, and that must not change the verdict.
             errors.append(f"its data is damaged ({type(error).__name__}: {error})")
-    if node.journal.service:
-        record.by_service.setdefault(node.journal.service, set()).update(paths)
-    record.omissions += omissions.of_node(node, tree, paths, errors)
+    return paths, errors

@@ -2,6 +2,8 @@
 
 For each language that a node ran, that is the source tree without tests, build scripts, examples,
 and the plans' own clients and checks. For Python, the project's settings of coverage.py apply.
+In another language, it is the source files that commands loaded, because one script must not bring
+in all files of its language. If no node ran the project's code, the commands take their place.
 """
 
 from __future__ import annotations
@@ -57,9 +59,16 @@ def find_denominator(
 ) -> Denominator:
     """Return the files that count for a run. `plans` are the paths of its plans."""
     selection, found = _Selection(tree, records, plans), Denominator()
-    measured = {file.language for record in records for file in record.files.values()}
+    by_nodes = {
+        path: file.language
+        for record in records
+        for path, file in record.files.items()
+        if path not in record.by_commands
+    }
+    measured = set(by_nodes.values())
+    run = {file.language for record in records for file in record.files.values()}
     own = {each.own_language for record in records for each in record.omissions}
-    for language in (each for each in Language if each in measured | own):
+    for language in (each for each in Language if each in run | own):
         loaded = [
             (path, file)
             for record in records
@@ -67,12 +76,16 @@ def find_denominator(
             if file.language is language
         ]
         try:
-            paths = selection.of(language, {path for path, _ in loaded})
-            if language not in measured:
-                found.unmeasured |= paths
-                continue
+            names = {path for path, _ in loaded}
+            paths = selection.of(language, names & by_nodes.keys(), names - by_nodes.keys())
             _add_loaded(found, ((path, file) for path, file in loaded if path in paths))
-            if paths.isdisjoint(found.files) and loaded:
+            has_data = not paths.isdisjoint(found.files)
+            if language not in measured and language in own:
+                found.unmeasured |= paths - found.files.keys()
+                continue
+            if language not in measured and (measured or not has_data):
+                continue
+            if not has_data:
                 text = "no node ran a Python file that counts; check coverage.py's `source`"
                 found.omissions.append(Omission(kind=OmissionKind.NOT_MEASURED, text=text))
             unloaded = dict(_unloaded(tree, language, sorted(paths - found.files.keys())))
@@ -147,14 +160,20 @@ class _Selection:
         self._service_folders = {each for record in records for each in record.service_folders}
         self._service_folders -= {"."}
         self._run_by_processes = {
-            path for record in records if not record.shares_process for path in record.files
+            path
+            for record in records
+            if not record.shares_process
+            for path in record.files.keys() - record.by_commands
         }
 
-    def of(self, language: Language, loaded: set[str]) -> set[str]:
-        """Return the files of a language that count. Raises Unreadable."""
+    def of(self, language: Language, loaded: set[str], by_commands: set[str]) -> set[str]:
+        """Return the files of a language that count. Raises Unreadable.
+
+        What a node `loaded` is part of the system. A command may as well be a test or a check.
+        """
         # A folder next to the project counts if some of its code ran.
         neighbours = {_top_folder(path) for path in loaded}
-        listed = {
+        listed = by_commands | {
             path
             for path in self._tree.files_in(language)
             if not path.startswith("../") or _top_folder(path) in neighbours

@@ -70,6 +70,8 @@ class Journal:
     """The programs whose data was saved while they were running."""
     losses: list[Loss] = field(default_factory=list)
     service: str = ""
+    is_bundled: bool = False
+    """Whether one of planc's libraries declares the service."""
 
     def write(self, folder: Path) -> None:
         """Raises OSError."""

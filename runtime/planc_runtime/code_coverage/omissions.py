@@ -13,7 +13,7 @@ from planc_runtime.code_coverage.node_folder import Loss, NodeFolder, Program
 from planc_runtime.code_coverage.readers.go import modules_of
 from planc_runtime.code_coverage.source_tree import SourceTree
 from planc_runtime.results.scenario_coverage import Omission, OmissionKind
-from planc_vocabulary.source_languages import Language
+from planc_vocabulary.source_languages import COMPILED, Language
 
 _BUILD_FLAGS = {
     Language.GO: "build it with `go build -cover`",
@@ -22,7 +22,6 @@ _BUILD_FLAGS = {
         "build it with `gcc --coverage` or `clang -fprofile-instr-generate -fcoverage-mapping`"
     ),
 }
-_COMPILED = frozenset(_BUILD_FLAGS)
 _DATA_FOLDERS = {
     Language.GO: (node_folder.GO,),
     Language.JAVASCRIPT: (node_folder.V8,),
@@ -34,7 +33,7 @@ _INTERRUPTED = (
     "LLVM assumes that calls return, so the rest of each function that was running at a crash or a "
     "stop may count; a program that exits on its stop signal limits this to crashes"
 )
-_SYSTEM_FOLDERS = ("/bin/", "/sbin/", "/usr/bin/", "/usr/sbin/", "/lib/", "/usr/lib/")
+SYSTEM_FOLDERS = ("/bin/", "/sbin/", "/usr/bin/", "/usr/sbin/", "/lib/", "/usr/lib/")
 
 
 def of_node(
@@ -49,7 +48,7 @@ def of_node(
         each for each in journal.programs if each.is_instrumented or each.path not in hooked
     ]
     missing = [each for each in programs if each.language not in languages]
-    own = [each for each in missing if _is_own(each, node, tree)]
+    own = [each for each in missing if is_own(each, node, tree)]
 
     def omission(kind: OmissionKind, text: str, program: Program | None = None) -> Omission:
         language = program.language if program in own and program else None
@@ -65,26 +64,31 @@ def of_node(
             named = missing[-1:]
         for program in named:
             if program not in lost:
-                yield omission(OmissionKind.NOT_MEASURED, _why_not(program, node), program)
+                text = _why_foreign(program, node, tree) or why_not(program, node)
+                yield omission(OmissionKind.NOT_MEASURED, text, program)
     for loss in dict.fromkeys(journal.losses):
+        if journal.is_bundled and not measured and loss.program not in own:
+            continue
         is_whole = loss.program in own and not errors
         kind = OmissionKind.NOT_MEASURED if is_whole else OmissionKind.LOST
         if is_whole or not measured or loss.program not in missing:
             yield omission(kind, _what_was_lost(loss), loss.program)
-    yield from _outdated(node, tree, measured)
+    yield from outdated(node, tree, measured)
     for program in journal.interrupted:
         if program.profiled_objects and program.language in languages:
             yield omission(OmissionKind.APPROXIMATE, _INTERRUPTED)
 
 
-def _is_own(program: Program, node: NodeFolder, tree: SourceTree) -> bool:
+def is_own(program: Program, node: NodeFolder, tree: SourceTree) -> bool:
     """Return whether a program is probably built from the project's source."""
     journal = node.journal
     if program.language not in tree.languages:
         return False
     if program.go_module:
         return program.go_module in modules_of(tree)
-    if program.language not in _COMPILED:
+    if program.language not in COMPILED:
+        if journal.is_bundled:
+            return False
         # An interpreter on this host that was measured and ran no file of the project is not ours.
         has_run_nothing = program.is_instrumented and all(
             e.program != program for e in journal.losses
@@ -93,11 +97,23 @@ def _is_own(program: Program, node: NodeFolder, tree: SourceTree) -> bool:
     if program.is_instrumented:
         return True
     if journal.has_image:
-        return journal.is_built and not program.path.startswith(_SYSTEM_FOLDERS)
+        return journal.is_built and not program.path.startswith(SYSTEM_FOLDERS)
     return tree.name_of(Path(program.path)) is not None
 
 
-def _why_not(program: Program, node: NodeFolder) -> str:
+def _why_foreign(program: Program, node: NodeFolder, tree: SourceTree) -> str:
+    """Describe a program that it would be useless to instrument. Return "" for any other."""
+    name = f"`{posixpath.basename(program.path)}`"
+    if program.language is None or is_own(program, node, tree):
+        return ""
+    if node.journal.is_bundled:
+        return f"{name} is the server of a bundled library, and third-party code never counts"
+    if program.language in COMPILED or program.language not in tree.languages:
+        return f"{name} is not among the project's programs, and third-party code never counts"
+    return ""
+
+
+def why_not(program: Program, node: NodeFolder) -> str:
     name, language = f"`{posixpath.basename(program.path)}`", program.language
     folders = _DATA_FOLDERS.get(language, ()) if language else ()
     if variable := next(filter(None, map(node.journal.redirected.get, folders)), None):
@@ -107,7 +123,7 @@ def _why_not(program: Program, node: NodeFolder) -> str:
     if program.is_instrumented:
         maps = ", and build with source maps" if language is Language.JAVASCRIPT else ""
         return f"{name} ran no file of the project; run the current source{maps}"
-    if language in _COMPILED:
+    if language in COMPILED:
         return f"{name} has no coverage counters; {_BUILD_FLAGS[language]}"
     if language is Language.JAVA and jacoco_installation.find_agent() is None:
         return f"the JaCoCo agent is missing; {jacoco_installation.INSTALL}"
@@ -130,17 +146,17 @@ def _what_was_lost(loss: Loss) -> str:
     text = f"`{posixpath.basename(program.path)}` {how} without saving the lines that ran {part}"
     if not loss.was_requested or loss.is_shutdown:
         return text
-    obstacle = "stripped" if program.language in _COMPILED else "blocked"
+    obstacle = "stripped" if program.language in COMPILED else "blocked"
     return f"{text}; it must not be paused or {obstacle}, and must exit on its stop signal"
 
 
-def _outdated(
+def outdated(
     node: NodeFolder, tree: SourceTree, measured: Mapping[str, Language]
 ) -> Iterator[Omission]:
     """Compilers do not record the version of the source, so only the times can be compared."""
     if not node.journal.has_image:
         for program in node.journal.programs:
-            if program.language in _COMPILED and program.is_instrumented:
+            if program.language in COMPILED and program.is_instrumented:
                 with suppress(OSError):
                     built = Path(program.path).stat().st_mtime
                     sources = (path for path in measured if measured[path] is program.language)

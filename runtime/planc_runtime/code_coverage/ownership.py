@@ -1,7 +1,8 @@
-"""Division of a run's source files among its plans, by the services that each plan started.
+"""Division of a run's source files among its plans, by the programs that each plan ran.
 
-A file belongs to a service that loaded it, or to which planc.yaml assigns it. Any other file goes
-with the nearest folder around it in which a service has code.
+A file belongs to a service that loaded it, or to which planc.yaml assigns it. A compiled program
+lists all its files. In other languages, any other file goes with the nearest folder around it in
+which a service has code. A command adds only the files that it loaded.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from planc_runtime.code_coverage.declared_services import count_services, read_s
 from planc_runtime.code_coverage.source_tree import BUILD_FILES, SourceTree
 from planc_runtime.results.scenario_coverage import FileCoverage, Omission, OmissionKind
 from planc_vocabulary.phrases import first_few
-from planc_vocabulary.source_languages import Language
+from planc_vocabulary.source_languages import COMPILED, Language
 
 _PROGRAM_MARKERS = (BUILD_FILES | {"go.mod", "Dockerfile"}) - {"CMakeLists.txt", "Makefile"}
 """The files that mark the folder of one program. Those of make can be in any of its subfolders."""
@@ -38,11 +39,17 @@ class PlanFiles:
 
 class Ownership:
     def __init__(
-        self, tree: SourceTree, files: Mapping[str, FileCoverage], loaded: Iterable[Loaded]
+        self,
+        tree: SourceTree,
+        files: Mapping[str, FileCoverage],
+        loaded: Iterable[Loaded],
+        by_commands: Mapping[str, set[str]],
     ) -> None:
+        """`by_commands` has the files that the commands of each plan loaded."""
         self._tree = tree
         self._files = files
         self._loaded = set(loaded)
+        self._by_commands = by_commands
         self._sources = read_sources(tree)
         self._declarations = count_services(tree)
         self._services = {*self._declarations, *_services(self._loaded)}
@@ -61,7 +68,10 @@ class Ownership:
         ]
         found = PlanFiles(set())
         for language in {self._files[path].language for path in self._paths(own)}:
-            self._divide(found, language, started, same, others)
+            # Another plan may have started another program of the service, as in an upgrade.
+            self._divide(found, language, started, own if language in COMPILED else same, others)
+        found.paths |= self._by_commands[plan] & self._files.keys()
+        found.doubtful.difference_update(*self._by_commands.values())
         return found
 
     def notes(self, plan: str, found: PlanFiles) -> Iterator[Omission]:
@@ -94,15 +104,12 @@ class Ownership:
         undeclared = [e for e in same if not e.services or e.services - self._sources.keys()]
         loaded, foreign = self._paths(same) & paths, self._paths(others) & paths
         ours, theirs = self._folders(self._paths(undeclared) & paths), self._folders(foreign)
-        has_all = not foreign and self._are_all(started, same)
         landmarks = ours | theirs | self._programs
         found.paths |= loaded
         for path in paths - loaded:
             if owners := self._declared_owners(path):
                 found.paths.update([path] if owners & started else ())
-            elif ours and has_all:
-                found.paths.add(path)
-            elif ours and path not in foreign:
+            elif ours and path not in foreign and language not in COMPILED:
                 folder = next((each for each in _parents(path) if each in landmarks), None)
                 if folder in ours:
                     found.paths.add(path)
@@ -117,13 +124,6 @@ class Ownership:
             return True
         namesakes = (each.paths for each in own if each.paths and each.services & other.services)
         return any(each <= other.paths or other.paths <= each for each in namesakes)
-
-    def _are_all(self, started: set[str], same: Sequence[Loaded]) -> bool:
-        """Each declaration of a name must have had a plan that showed it to be the same program."""
-        return started >= self._services and all(
-            self._declarations[name] <= len({each.plan for each in same if name in each.services})
-            for name in started
-        )
 
     def _is_unique(self, service: str) -> bool:
         return self._declarations[service] <= 1

@@ -28,18 +28,22 @@ class MeasuredScenario:
         known = self.record.by_service
         for service, paths in known.items():
             yield Loaded(self.plan, frozenset({service}), frozenset(paths))
-        rest = frozenset(self.record.files).difference(*known.values())
+        rest = frozenset(self.record.files).difference(self.record.by_commands, *known.values())
         yield Loaded(self.plan, self.services.difference(known), rest)
 
 
 def merge(
     tree: SourceTree, scenarios: Sequence[MeasuredScenario]
 ) -> tuple[Coverage, dict[str, Coverage]]:
-    """Return the coverage of a run, and that of each plan over the files of its services."""
+    """Return the coverage of a run, and that of each plan over the files of its programs."""
     records = [each.record for each in scenarios]
     denominator = find_denominator(tree, records, {each.source for each in scenarios})
     fault_only = _only_with_faults(scenarios)
-    ownership = Ownership(tree, denominator.files, (e for each in scenarios for e in each.loaded()))
+    loaded = (e for each in scenarios for e in each.loaded())
+    by_commands: dict[str, set[str]] = {}
+    for scenario in scenarios:
+        by_commands.setdefault(scenario.plan, set()).update(scenario.record.by_commands)
+    ownership = Ownership(tree, denominator.files, loaded, by_commands)
     plans = {}
     for key in dict.fromkeys(each.plan for each in scenarios):
         own = ownership.files_of(key)

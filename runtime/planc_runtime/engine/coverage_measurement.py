@@ -18,6 +18,7 @@ from coverage import Coverage, inorout
 
 from planc_host.platform_support import where
 from planc_host.process_variables import RUNNER_NAME_VARIABLE
+from planc_runtime.backend_support.launch.command_coverage import measuring_commands
 from planc_runtime.backend_support.launch.jvm_hook_builder import build_hook
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.code_coverage import jacoco_installation
@@ -36,6 +37,8 @@ from planc_runtime.results.scenario_coverage import FOLDER, Omission, OmissionKi
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.source_languages import Language
 
+_MEASURING_BACKENDS = ("local", "docker")
+"""On another real backend, the figure of the commands alone would pass for that of the system."""
 _DISABLED_WARNINGS = [
     "no-data-collected",
     "module-not-imported",
@@ -60,7 +63,11 @@ class CoverageMeasurement:
             settings.write(self._folder / FOLDER)
         # Without a folder, coverage would measure everything, including planc.
         is_traced = in_process and folders
-        with self._traced(tree, folders, settings) if is_traced else nullcontext():
+        has_commands = summary.backend in _MEASURING_BACKENDS
+        with (
+            self._traced(tree, folders, settings) if is_traced else nullcontext(),
+            measuring_commands(self._folder / FOLDER) if has_commands else nullcontext(),
+        ):
             yield
         relative = [os.path.relpath(each, tree.root) for each in folders]
         self._record = convert(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextvars
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
+from enum import StrEnum
 from typing import Any, Protocol, runtime_checkable
 
 from planc_runtime.errors import CannotRun
@@ -18,6 +19,23 @@ MAX_OUTPUT = 1 << 20
 
 class NotStarted(CannotRun):
     """A command did not start, so it had no effect."""
+
+
+class Unmeasured(StrEnum):
+    """The kinds of commands whose code coverage planc does not measure."""
+
+    SETUP = "setup"
+    """A copy of its result may replace it, so its lines would count only in some runs."""
+    PROBE = "probe"
+    """It has a short timeout, which measurement could make it miss."""
+    LOAD = "load"
+    """Starting a measurement for each operation would take the cores that the load needs."""
+    CLIENT_PROGRAM = "client program"
+    """It is killed when it is no longer needed, and most languages then save nothing."""
+    TESTS = "tests"
+    """Tests call the project's code directly, and those lines say nothing about the system."""
+    CONTAINER = "container"
+    """It does not see the folder for its data."""
 
 
 @dataclass(frozen=True, slots=True)

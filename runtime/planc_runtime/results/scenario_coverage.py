@@ -83,7 +83,9 @@ class ScenarioCoverage(Record):
     shares_process: bool = False
     """True if the plan's own clients and checks were measured together with the nodes."""
     files: dict[str, FileCoverage] = Field(default_factory=dict)
-    """Every file of the project that the nodes' programs contain or loaded."""
+    """Every file of the project that the nodes or the commands contain or loaded."""
+    by_commands: set[str] = Field(default_factory=set)
+    """The files that commands loaded, such as those of `exec` steps, and no node did."""
     by_service: dict[str, set[str]] = Field(default_factory=dict)
     """The files of each service. It is empty for simulations and earlier releases."""
     go_packages: list[str] = Field(default_factory=list)

@@ -73,7 +73,7 @@ def test_merging_is_the_union_of_the_scenarios(tmp_path_factory, drawn):
     assert pairs({path: each.hit for path, each in total.files.items()}) == everything
     for key, coverage in plans.items():
         assert coverage.lines.hit == len(lines(lambda plan, faults, key=key: plan == key))
-        assert coverage.lines.total == total.lines.total
+        assert set(coverage.files) == {e for plan, _, ran in drawn if plan == key for e in ran}
     if len({faults for _, faults, _ in drawn}) == 2:
         assert pairs(total.only_with_faults) == everything - lines(lambda plan, faults: not faults)
     else:

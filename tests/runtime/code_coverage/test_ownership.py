@@ -26,7 +26,8 @@ def divide(tmp_path):
             record = ScenarioCoverage(root="", files=files, by_service=loaded)
             scenarios.append(MeasuredScenario(str(index), "plans/all.plan", "s", False, record))
             sources |= paths
-        write(tmp_path, dict.fromkeys(sources, "x = 1\n"))
+        in_c = [each for each in sources if each.endswith(".c")]
+        write(tmp_path, dict.fromkeys(sources, "x = 1\n") | dict.fromkeys(in_c, "int f() { x; }"))
         total, by_plan = merge(SourceTree(tmp_path), scenarios)
         assert set(total.files) == set(filter(language_of, sources))
         assert not total.notes
@@ -39,7 +40,7 @@ def divide(tmp_path):
     ("plans", "unloaded", "counted", "note"),
     [
         ([A, B], "a/x/dead.js b/dead.js", "a/main.js a/x/dead.js", ""),
-        ([A | B, B], "lib/dead.js", "a/main.js b/main.js lib/dead.js", ""),
+        ([A | B, B], "lib/dead.js", "a/main.js b/main.js", "leaves out lib/dead.js"),
         ([A, {"a": "a/main.js lib/lazy.js"} | B], "", "a/main.js lib/lazy.js", ""),
         ([A, {"b": "b/main.py"}], "a/tool.py", "a/main.js", ""),
         ([{"a": ""}, B], "", "", ""),
@@ -64,10 +65,16 @@ def test_one_name_can_stand_for_two_programs(divide):
     assert divide(plans, "b/dead.js", "app app") == ("a/main.js lib/log.js", "")
 
 
-def test_a_service_that_each_plan_declares_again_has_all_files(divide):
+def test_a_compiled_program_lists_its_own_files(divide):
+    plans = [{"a": "a/main.c"}, {"a": "a/main.c a/next.c"}]
+
+    assert divide(plans, "a/tool.c admin/main.c", "a") == ("a/main.c", "")
+
+
+def test_a_service_that_each_plan_declares_again_has_the_files_of_all(divide):
     plans = [A, {"a": "a/main.js a/lazy.js"}]
 
-    assert divide(plans, "lib/dead.js", "a a") == ("a/lazy.js a/main.js lib/dead.js", "")
+    assert divide(plans, "a/dead.js", "a a") == ("a/dead.js a/lazy.js a/main.js", "")
 
 
 def test_the_innermost_declaration_decides(divide):

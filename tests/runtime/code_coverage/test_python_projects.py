@@ -83,8 +83,14 @@ def test_without_settings_the_source_tree_counts_but_not_the_plans_own_code(tmp_
         "src/shop/vendored/old.py",
     ]
     (figure,) = set(re.findall(r"([\d.]+ %) of 21 lines", output))
-    for page in ("index.html", "up/index.html", "up/coverage/index.html", "_coverage/index.html"):
-        assert figure in html.parse(tmp_path / "reports" / page).getroot().text_content()
+    # The plan is not charged with the script.
+    (own,) = set(re.findall(r"([\d.]+ %) of 17 lines", output))
+    for pages, shown in (
+        (("index.html", "_coverage/index.html"), figure),
+        (("up/index.html", "up/coverage/index.html"), own),
+    ):
+        for page in pages:
+            assert shown in html.parse(tmp_path / "reports" / page).getroot().text_content()
     assert f"| all | 21 | {figure} |" in (tmp_path / "reports/summary.md").read_text()
 
 

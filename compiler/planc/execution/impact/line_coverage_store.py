@@ -124,7 +124,7 @@ def _store(
 
 def _lines(tree: WorkTree, files: Blobs, folders: Sequence[Path]) -> dict[str, list[int]]:
     """Return the union of the lines that some runs executed, or nothing if any data is missing."""
-    records = filter(None, map(ScenarioCoverage.find, folders))
+    records = list(filter(None, map(ScenarioCoverage.find, folders)))
     # A line that ran without being saved would exclude the scenario after a change to that line.
     if any(e.kind is OmissionKind.LOST or e.own_language for r in records for e in r.omissions):
         return {}
@@ -135,7 +135,9 @@ def _lines(tree: WorkTree, files: Blobs, folders: Sequence[Path]) -> dict[str, l
         for name in data.measured_files():
             if (lines := data.lines(name)) and (path := tree.name(name)) in files:
                 found.setdefault(path, set()).update(lines)
-    return {path: sorted(lines) for path, lines in found.items()}
+    # Not all commands are measured, so another one may have run other lines of these files.
+    by_commands = {path for each in records for path in each.by_commands}
+    return {path: sorted(lines) for path, lines in found.items() if path not in by_commands}
 
 
 def read_coverage_data(folders: Iterable[Path]) -> Iterator[CoverageData | None]:

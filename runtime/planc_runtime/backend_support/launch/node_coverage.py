@@ -15,6 +15,8 @@ from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path, PurePath
 
+from planc_host.bundled_libraries import BUNDLED_FOLDER
+from planc_runtime.atomic_files import write_whole
 from planc_runtime.code_coverage import node_folder
 from planc_runtime.code_coverage.measurement_settings import MeasurementSettings
 from planc_runtime.code_coverage.node_folder import GO, NODES, SAVERS, Journal
@@ -60,6 +62,8 @@ def new_journal(launch: Launch, argv: Sequence[str], own: Mapping[str, str]) -> 
         is_built=build is not None,
         redirected=_redirected(argv, own),
         service=launch.service,
+        # The import path begins with the folder of the service.
+        is_bundled=any(each.name == BUNDLED_FOLDER for each in launch.path[:1]),
     )
 
 
@@ -79,10 +83,31 @@ def measure(env: dict[str, str], launch: Launch, directory: Path) -> None:
     folder = folder_of(directory, launch.info.name)
     for name in _CONFLICTING_VARIABLES:
         env.pop(name, None)
+    env |= _prepare_on_host(folder, env, _redirected(launch.argv or (), launch.env))
+
+
+def prepare_command(folder: Path, env: Mapping[str, str]) -> dict[str, str]:
+    """Create the data folder of a command, and return the variables that it needs besides `env`.
+
+    Raises CannotRun if the folder is not writable.
+    """
+    own = {name: text for name, text in env.items() if text != os.environ.get(name)}
+    # A JVM would announce its agent on the standard error, which the plan may check.
+    added = _prepare_on_host(folder, env, [*_redirected((), own), node_folder.JACOCO])
+    # A command saves its data when it exits, so Node.js needs no hook.
+    del added["NODE_OPTIONS"]
+    added["PYTHONPATH"] = os.pathsep.join(filter(None, (str(STARTUP), env.get("PYTHONPATH"))))
+    return added
+
+
+def _prepare_on_host(
+    folder: Path, env: Mapping[str, str], redirected: Collection[str]
+) -> dict[str, str]:
     python_data = folder.parents[1] / f".coverage.{folder.name}"
-    env |= prepare(folder, folder, python_data, env, _redirected(launch.argv or (), launch.env))
+    added = prepare(folder, folder, python_data, env, redirected)
     with suppress(FileExistsError):
         (folder / PACKAGES / "coverage").symlink_to(coverage_package())
+    return added
 
 
 def prepare(
@@ -104,7 +129,8 @@ def prepare(
             # The node may run as any user.
             (folder / part).chmod(0o777)
         python = _python_settings(folder, seen_as, python_data, settings)
-        (folder / "python.json").write_text(json.dumps(python), encoding="utf-8")
+        # Another command may be reading the file.
+        write_whole(folder / "python.json", json.dumps(python))
         for hook in (STARTUP / _NODE_HOOK, *map(Path, settings.jvm_agents)):
             if not (folder / hook.name).exists():
                 shutil.copyfile(hook, folder / hook.name)

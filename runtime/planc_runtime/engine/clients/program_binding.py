@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable
 from functools import partial
 
 from planc_host.platform_support import ON_LOCAL
+from planc_runtime.backend_support.launch import command_coverage
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.program_transport import ProgramTransport
 from planc_runtime.clients.spec import ClientSpec, Endpoint
@@ -13,6 +15,7 @@ from planc_runtime.engine.nodes.template_rendering import render_argv
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.node_commands import Unmeasured
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.scope import Scope
 
@@ -26,8 +29,12 @@ def program_transport(
         reason = f"the program of the client {client.name} needs real processes: {ON_LOCAL}"
         raise NotSupported(world.name, "run programs", help=reason)
 
+    folder = config.root / client.folder
+
     def command(endpoint: Endpoint) -> tuple[str, ...]:
-        return render_argv(client.program, Scope(endpoint.names, scope.view))
+        argv = render_argv(client.program, Scope(endpoint.names, scope.view))
+        command_coverage.skip(Unmeasured.CLIENT_PROGRAM, argv, folder, os.environ)
+        return argv
 
     log = config.folder.absolute() / "logs" / f"client-{client.name}.log"
-    return partial(ProgramTransport, command=command, folder=config.root / client.folder, log=log)
+    return partial(ProgramTransport, command=command, folder=folder, log=log)

@@ -8,10 +8,11 @@ import itertools
 import json
 import os
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_host.output_folders import COMMAND_OUTPUT
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -21,7 +22,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.backend import CanExec, ControlsWriteBack, HostCommand, World
-from planc_runtime.interfaces.node_commands import MAX_OUTPUT, NodeCommand, RunsInNodes
+from planc_runtime.interfaces.node_commands import MAX_OUTPUT, NodeCommand, RunsInNodes, Unmeasured
 from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.requests import Command
 from planc_vocabulary.rolled_back import FLUSH
@@ -53,20 +54,24 @@ class NodeCommands:
         """Run the command of a readiness, status or metrics probe. See `run_on_node`."""
         argv = render_argv(command.text, self.context.scope().with_names(**node.names()))
         if command.on is not None:
-            return await run_locally(argv)
-        return await self.run_on_node(node, argv, probe=True)
+            from planc_runtime.backend_support.launch import command_coverage
+
+            command_coverage.skip(Unmeasured.PROBE, argv, Path.cwd(), os.environ)
+            return await run_locally(argv, is_measured=False)
+        return await self.run_on_node(node, argv, unmeasured=Unmeasured.PROBE)
 
     async def run_on_node(
         self,
         node: ClusterNode,
         argv: tuple[str, ...],
         *,
-        probe: bool = False,
+        unmeasured: Unmeasured | None = None,
         setup: SetupStep | None = None,
     ) -> dict[str, Any]:
         """Run a program on a node's host and return its `exit`, `output` and `errors`.
 
-        Raises StepFailed if it cannot be started. Cancellation kills all of its processes.
+        `unmeasured` is the kind of a command that is neither a step nor a hook. Raises StepFailed
+        if it cannot be started. Cancellation kills all of its processes.
         """
         world = self.world
         if argv == (FLUSH,) and isinstance(world, ControlsWriteBack):
@@ -75,11 +80,12 @@ class NodeCommands:
             return {"exit": 0, "output": "", "errors": ""}
         program = (self._program(node, argv[0]), *argv[1:])
         if node.launch is None:
-            return await run_locally(program)
+            return await run_locally(program, is_measured=unmeasured is None)
         if isinstance(world, RunsInNodes):
             try:
-                inside = NodeCommand(argv, node.launch, program[0], probe)
+                inside = NodeCommand(argv, node.launch, program[0], unmeasured is Unmeasured.PROBE)
                 if (result := await world.run_in_node(node.machine, inside)) is not None:
+                    self._prepare_coverage(node, program, unmeasured or Unmeasured.CONTAINER)
                     return result
             except CannotRun as error:
                 raise StepFailed(f"{argv[0]} on {node.display_name}: {error.message}") from None
@@ -88,7 +94,8 @@ class NodeCommands:
             return await run_locally(program, node.launch.cwd or node.placement.data)
         with _output_files(self.config.folder) as (output, errors):
             try:
-                command = HostCommand(program, output, errors, launch=node.launch, setup=setup)
+                env = self._prepare_coverage(node, program, unmeasured)
+                command = HostCommand(program, output, errors, env, node.launch, setup)
                 running = await world.exec_command(node.machine, command)
             except CannotRun as error:
                 raise StepFailed(f"{argv[0]} on {node.display_name}: {error.message}") from None
@@ -98,6 +105,23 @@ class NodeCommands:
                 await running.kill()
                 raise
             return {"exit": status, "output": _read_output(output), "errors": _read_output(errors)}
+
+    def _prepare_coverage(
+        self, node: ClusterNode, argv: tuple[str, ...], unmeasured: Unmeasured | None
+    ) -> dict[str, str]:
+        """Return the variables that measure a command, or record that it is not measured."""
+        if node.launch is None or not self.config.options.coverage:
+            return {}
+        from planc_runtime.backend_support.launch import command_coverage, command_line
+
+        env = command_line.environment(replace(node.launch, coverage=False), self.config.folder)
+        folder = node.launch.cwd or node.placement.data
+        if unmeasured is None:
+            return command_coverage.measure(argv, folder, env)
+        # The commands with which a bundled library sets up and probes its server are not ours.
+        if node.service.folder != BUNDLED_FOLDER or unmeasured is Unmeasured.CONTAINER:
+            command_coverage.skip(unmeasured, argv, folder, env)
+        return {}
 
     def _program(self, node: ClusterNode, name: str) -> str:
         """Locate a program through the service's `needs`, in the node's directory, or in the
@@ -117,12 +141,14 @@ class NodeCommands:
         return program_path if in_node_directory else str(Path(program_path).absolute())
 
 
-async def run_locally(argv: tuple[str, ...], folder: Path | None = None) -> dict[str, Any]:
+async def run_locally(
+    argv: tuple[str, ...], folder: Path | None = None, *, is_measured: bool = True
+) -> dict[str, Any]:
     """Run a program on the host of the current context. See `run_on_node`."""
     from planc_runtime.clients.command_transport import run
 
     try:
-        return await run(argv, folder=folder)
+        return await run(argv, folder=folder, is_measured=is_measured)
     except NotSent as refusal:
         raise StepFailed(str(refusal)) from None
 

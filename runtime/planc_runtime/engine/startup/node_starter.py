@@ -25,6 +25,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
 from planc_runtime.interfaces.backend import HasImages
+from planc_runtime.interfaces.node_commands import Unmeasured
 from planc_runtime.plan.excerpts import excerpt, long_excerpt
 from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.scope import Scope
@@ -185,7 +186,9 @@ class NodeStarter:
             argv = with_user(node.service, argv, node, scope, self.topology.world) or argv
             async with asyncio.timeout(SETUP_TIMEOUT):
                 with self._reporting_slow_setup(f"running {subject}, {shown}"):
-                    result = await self.commands.run_on_node(node, argv, setup=step)
+                    result = await self.commands.run_on_node(
+                        node, argv, unmeasured=Unmeasured.SETUP, setup=step
+                    )
         except StepFailed as error:
             raise CannotRun(f"{subject}: {error.message}") from None
         except TimeoutError:

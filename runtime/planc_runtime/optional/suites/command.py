@@ -12,6 +12,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from planc_host.output_folders import SUITE_OUTPUT
+from planc_runtime.backend_support.launch import command_coverage
 from planc_runtime.backend_support.launch.command_line import find_program
 from planc_runtime.backend_support.seat import require_host
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -21,6 +22,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import CanExec, HostCommand
+from planc_runtime.interfaces.node_commands import Unmeasured
 from planc_runtime.optional.suites.environment import hidden_variables, variables
 from planc_runtime.optional.suites.execution import Execution
 from planc_runtime.optional.suites.localhost import forwarding, has_own_network
@@ -129,6 +131,7 @@ class SuiteCommand:
 
             named = [root / word for word in words_in([program, *arguments])]
             require_real_files(named, what, self.config)
+        command_coverage.skip(Unmeasured.TESTS, [program], root, env)
         arguments = await self._reports.prepare(program, arguments, junit)
         settings = str(root), str(output), ",".join(hidden_variables(env))
         output.touch()  # noqa: ASYNC240

@@ -10,7 +10,7 @@ from itertools import pairwise
 
 from planc_runtime.code_coverage.node_folder import Program
 from planc_runtime.optional.linux.coverage_snapshot import go_counters
-from planc_runtime.optional.linux.coverage_snapshot.elf_file import ElfFile
+from planc_runtime.optional.linux.coverage_snapshot.elf_file import ElfFile, open_elf
 from planc_vocabulary.source_languages import Language
 
 _INTERPRETERS = (
@@ -47,6 +47,12 @@ def inspect(path: str, file: ElfFile | None) -> Program:
         )
     is_rust = b"rustc" in file.content(".comment") or b"/rustc/" in file.content(".rodata")
     return with_object(Program(path, Language.RUST if is_rust else Language.C), path, file)
+
+
+def inspect_file(path: str) -> Program:
+    """Describe an executable of this host."""
+    with open_elf(path) as file:
+        return inspect(path, file)
 
 
 def with_object(program: Program, path: str, file: ElfFile) -> Program:
