@@ -21,7 +21,7 @@ from .compiled import Project
 from .generator import TOPICS, numbered_case
 from .shrinker import shrink
 
-BATCH = 50
+BATCH = 250
 
 
 def compare(project: Project, seed: int, count: int, topics: list[str]) -> bool:

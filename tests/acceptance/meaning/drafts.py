@@ -96,7 +96,7 @@ class Draft:
     def plan(self) -> str:
         place = Place()
         first = self.file_names(place) if "file-names" in self.topics else []
-        body = [*first, *self.block(place, self.random.randint(2, 4))]
+        body = [*first, *self.block(place, self.random.randint(2, 3))]
         body += [f"expect «{name}»" for name in place.numbers[-2:]]
         body.append("expect «nodes(store).status.count»")
         if "clean-up" in self.topics:

@@ -64,7 +64,7 @@ def numbered_case(seed: int, number: int, topics: Sequence[str] = TOPICS, pace: 
 
 def _case(random: Random, topics: Sequence[str], pace: int) -> Case | None:
     # With few topics in each plan, their statements meet more often.
-    kind = Draft if random.choice(topics) in Draft.STATEMENTS else LoadDraft
+    kind = random.choice([e for e in (Draft, LoadDraft) if e.STATEMENTS.keys() & set(topics)])
     fitting = [topic for topic in topics if topic in kind.STATEMENTS]
     draft = kind(random, random.sample(fitting, min(len(fitting), random.randint(2, 6))), pace)
     try:

@@ -49,7 +49,7 @@ class LoadDraft(Draft):
 
     def plan(self) -> str:
         body = []
-        for _ in range(self.choice((1, 2, 2, 3))):
+        for _ in range(self.choice((1, 1, 2, 2, 3))):
             if self.runs < MOST_RUNS:
                 body += getattr(self, self.choice(self.kinds))(Place()) or self.measured_load(
                     Place()
