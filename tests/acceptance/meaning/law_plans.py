@@ -55,8 +55,8 @@ def near_miss(random: Random) -> str:
     """Return a plan that misses a bound by less than a busy host may add to it."""
     bound = random.choice((600, 1000, 2000))
     length = bound + random.choice((300, 500, bound))
-    trouble = random.choice((f"refuse(503, {length})", f"delay({length}, {length})"))
-    call, rest = f"call shop.{trouble}", f"{2 * length + 1000}ms"
+    disturbance = random.choice((f"refuse(503, {length})", f"delay({length}, {length})"))
+    call, rest = f"call shop.{disturbance}", f"{2 * length + 1000}ms"
     outage = random.choice((call, f"pause site for {length}ms", f"crash site for {length}ms"))
     run = braces(f"run visitors for {rest}", f"at 300ms {outage}")
     is_back = "call shop.browse() has code == 200 and latency < 100ms"
