@@ -60,6 +60,7 @@ def test_python_in_each_kind_of_command(tmp_path):
     plan = (SERVICE % settings + PYTHON_PLAN).replace("PYTHON", sys.executable)
     write(tmp_path, dict.fromkeys(scripts, "print(1)\n"))
     write(tmp_path, {"shop/worker.py": WORKER, "shop/load.py": LOAD, "plans/jobs.plan": plan})
+    shell("git init -q", tmp_path)
 
     status, output = planc(tmp_path, "run", "--on", "local", "--coverage")
 
@@ -76,6 +77,9 @@ def test_python_in_each_kind_of_command(tmp_path):
     assert "does not measure an exec client in a load" in output
     assert "left no data of shop/isolated.py" in output
     assert output.count("not measured") == 3, output
+    # An unmeasured command may run other lines of a script, so `--changed-since` takes it whole.
+    (stored,) = json.loads((tmp_path / "reports/lines.json").read_text())["scenarios"].values()
+    assert list(stored["lines"]) == ["shop/worker.py"]
 
 
 @pytest.mark.system
