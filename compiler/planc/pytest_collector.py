@@ -316,6 +316,7 @@ class IndexedScenario:
     parameters: tuple[()] = ()
     location: None = None
     severity: str = ""
+    parts: tuple[str, ...] = ()
 
 
 def placeholder_function(index: dict[str, Any], row: dict[str, Any]) -> Callable[[], None]:
@@ -328,7 +329,12 @@ def placeholder_function(index: dict[str, Any], row: dict[str, Any]) -> Callable
     key = (source.partition("/")[2] or source).removesuffix(SUFFIX)
     plan = IndexedPlan(key, source, tuple(index["tags"]), index["title"], index["severity"])
     indexed = IndexedScenario(
-        plan, row["title"], tuple(row["tags"]), tuple(row["catches"]), severity=row["severity"]
+        plan,
+        row["title"],
+        tuple(row["tags"]),
+        tuple(row["catches"]),
+        severity=row["severity"],
+        parts=tuple(row.get("parts", ())),
     )
     setattr(scenario, DECLARATION, indexed)
     scenario.__name__ = row["test"]

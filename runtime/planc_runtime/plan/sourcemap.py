@@ -220,11 +220,7 @@ def module_map(file: str) -> ModuleMap:
 
 def _last_lines(nodes: list[ast.AST], kind: type[ast.stmt]) -> dict[int, int]:
     """Return the last line of each statement of a kind by its first line."""
-    return {
-        node.lineno: node.end_lineno or node.lineno
-        for node in nodes
-        if isinstance(node, kind)
-    }
+    return {node.lineno: node.end_lineno or node.lineno for node in nodes if isinstance(node, kind)}
 
 
 def _marks_above(

@@ -131,7 +131,6 @@ def test_the_title_of_a_part_selects_its_scenario(tmp_path: Path, command: tuple
         for title, part in (("one", "a refund works"), ("two", "a login works"))
     )
     (Project(tmp_path).root / "plans/parts.plan").write_text(HEADER + "".join(scenarios))
-    assert launch.planc("compile", cwd=tmp_path).returncode == 0
 
     done = launch.module(*command, "-k", "refund", cwd=tmp_path)
 
