@@ -31,6 +31,12 @@ def sections_named(word: str) -> list[Section]:
     return exact + longer
 
 
+def sections_about(word: str) -> list[Section]:
+    """Return the sections whose heading has the word anywhere, as `macOS and Windows` does."""
+    has_word = re.compile(rf"(?<![\w-]){re.escape(word)}(?![\w-])", re.IGNORECASE).search
+    return [each for each in _defining_sections() if has_word(each.heading)]
+
+
 def sections_with_row(word: str) -> Iterator[Section]:
     """Yield the sections that have a row for the word. A row's link leads to its own section."""
     for section in _defining_sections():

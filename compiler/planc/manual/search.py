@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import sqlite3
+from collections import defaultdict
 from contextlib import closing
 from typing import NamedTuple
 
@@ -20,11 +21,11 @@ _FILLERS = frozenset({
 })  # fmt: skip
 """The words of a question that say nothing about its subject."""
 _CREATE = "CREATE VIRTUAL TABLE manual USING fts5(title, heading, body, tokenize = 'porter')"
-_SEARCH = """
-    SELECT rowid, snippet(manual, 2, '', '', '...', 14) FROM manual
-    WHERE manual MATCH ? ORDER BY bm25(manual, 3, 8, 1) LIMIT ?
-"""
+_SCORES = "SELECT rowid, -bm25(manual, 3, 8, 1) FROM manual WHERE manual MATCH ?"
 """A word counts most in the heading of a section, and then in the title of its page."""
+_EXCERPT = """
+    SELECT snippet(manual, 2, '', '', '...', 14) FROM manual WHERE manual MATCH ? AND rowid = ?
+"""
 
 
 class Hit(NamedTuple):
@@ -53,9 +54,27 @@ def search(query: str, most: int) -> list[Hit]:
                 "`planc explain` lists the topics",
             ) from None
         index.executemany("INSERT INTO manual VALUES (?, ?, ?)", map(_row, sections))
-        match = " OR ".join(f'"{each}"' for each in phrases if each)
-        found = index.execute(_SEARCH, (match, most)).fetchall()
-    return [Hit(sections[number - 1], " ".join(excerpt.split())) for number, excerpt in found]
+        terms = [f'"{each}"' for each in dict.fromkeys(phrases) if each]
+        best = _ranked_rows(index, terms)[:most]
+        return [Hit(sections[row - 1], _excerpt(index, terms, row)) for row in best]
+
+
+def _ranked_rows(index: sqlite3.Connection, terms: list[str]) -> list[int]:
+    """Return the rows that have any of the terms, with the best first.
+
+    BM25 alone prefers a short section whose heading has one word of a question to a long section
+    that has them all, so a row's score is multiplied by the number of terms that it has.
+    """
+    scores: defaultdict[int, list[float]] = defaultdict(list)
+    for term in terms:
+        for row, score in index.execute(_SCORES, (term,)):
+            scores[row].append(score)
+    return sorted(scores, key=lambda row: sum(scores[row]) * len(scores[row]), reverse=True)
+
+
+def _excerpt(index: sqlite3.Connection, terms: list[str], row: int) -> str:
+    (excerpt,) = index.execute(_EXCERPT, (" OR ".join(terms), row)).fetchone()
+    return " ".join(excerpt.split())
 
 
 def _row(section: Section) -> tuple[str, str, str]:

@@ -73,6 +73,27 @@ def test_any_other_text_is_searched_for(explain):
     assert "`planc explain http#one-login-for-all`" in text
 
 
+@pytest.mark.parametrize(
+    ("question", "address"),
+    [
+        ("cut the network between two nodes and heal", "faults#faults-of-links"),
+        ("add latency between two nodes", "faults#faults-of-links"),
+        ("docker-compose file", "compose"),
+        ("operating systems supported", "platforms"),
+        ("where are node logs saved", "run-files#one-scenario"),
+    ],
+)
+def test_a_section_with_many_words_of_a_question_comes_first(explain, question, address):
+    assert explain(question).startswith(f"Best match: `planc explain {address}")
+
+
+@pytest.mark.parametrize(
+    ("word", "address"), [("Windows", "platforms#macos-and-windows"), ("WebSocket", "streams")]
+)
+def test_a_word_points_to_the_other_headings_that_have_it(explain, word, address):
+    assert f"`{address}`" in explain(word).splitlines()[-1]
+
+
 @pytest.mark.parametrize("query", ['"cookie', "cookie*) NEAR(", "body: cookie OR", "cookie " * 999])
 def test_a_query_is_only_text(explain, query):
     assert "cookie" in explain(f"{query} jar").lower()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from planc.manual.definitions import sections_named, sections_with_row
+from planc.manual.definitions import sections_about, sections_named, sections_with_row
 from planc.manual.pages import Section, all_pages, section_at, with_subsections
 from planc.manual.plain_text import render, sections_linked_in, without_markup
 from planc.tools.keyword_docs import entries_of
@@ -99,7 +99,8 @@ def _defining(name: str) -> tuple[list[Section], list[Section]]:
         # A setting or a fault is a row in the section of a rule. Other rows may be mere mentions.
         of_rules = list(filter(_is_from_grammar, with_row))
         printed += (of_rules if printed else of_rules or with_row)[: _MAX_PRINTED - len(own)]
-    return list(dict.fromkeys([*printed, *_section_of_rule(word)])), [*named, *with_row]
+    further = [*named, *with_row, *sections_about(word)[:_MAX_HITS]]
+    return list(dict.fromkeys([*printed, *_section_of_rule(word)])), further
 
 
 def _section_of_rule(word: str) -> list[Section]:
