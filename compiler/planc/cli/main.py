@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import sys
 
-from planc.exit_status import CANNOT_RUN, CLEAN
+from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS
 from planc_host import startup_tuning
 from planc_host.ci_commands import DisarmedOutput
 
@@ -69,7 +69,7 @@ def main(arguments: list[str] | None = None) -> int:
     arguments = sys.argv[1:] if arguments is None else arguments
     with DisarmedOutput():
         status = _status_of(arguments, is_process=is_process)
-        return CANNOT_RUN if _output_is_lost(arguments) and status == CLEAN else status
+        return CANNOT_RUN if _output_is_lost(arguments) and status != FINDINGS else status
 
 
 def _status_of(arguments: list[str], *, is_process: bool) -> int:
@@ -90,7 +90,7 @@ def _status_of(arguments: list[str], *, is_process: bool) -> int:
         return exit.code if isinstance(exit.code, int) else CLEAN
     except KeyboardInterrupt:
         print("interrupted", file=sys.stderr)
-        return 130
+        return CANNOT_RUN
     except Exception as error:
         return _unexpected(error, arguments)
 

@@ -13,6 +13,7 @@ from random import Random
 
 import pytest
 
+from planc.cli.main import main
 from planc_host.report_dir_lock import ReportDir
 
 pytestmark = pytest.mark.process
@@ -144,6 +145,20 @@ def test_a_mutation_run_that_is_cut_off_leaves_no_earlier_matrix(tmp_path, monke
     Path("reports/mutate/junit.xml").write_text("<testsuites/>")
     assert with_closed_output("mutate") == 2
     assert not Path("reports/mutate/junit.xml").exists()
+
+
+def test_a_hunt_with_a_closed_output_is_not_inconclusive(tmp_path, monkeypatch, planc):
+    planc("init", str(tmp_path / "demo"))
+    monkeypatch.chdir(tmp_path / "demo")
+    assert with_closed_output("hunt", "--runs", "2") == 2
+
+
+def test_an_interrupt_that_no_verb_handles_has_the_status_2(monkeypatch):
+    def interrupt(_arguments):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr("planc.cli.main._dispatch", interrupt)
+    assert main(["init"]) == 2
 
 
 SLOW = """plan "Slow"
