@@ -54,7 +54,8 @@ class MockConnection:
         http.receive_data(_repaired(data))
         head = await self._next_event()
         if http.they_are_waiting_for_100_continue:
-            self._writer.write(http.send(h11.InformationalResponse(status_code=100, headers=[])))
+            go_on = h11.InformationalResponse(status_code=100, headers=[], reason="Continue")
+            self._writer.write(http.send(go_on))
         body = bytearray()
         while isinstance(event := await self._next_event(), h11.Data):
             body += event.data

@@ -76,7 +76,7 @@ def test_a_client_that_waits_gets_100_continue():
 
     [request], answer = converse(client)
 
-    assert (request["text"], answer[:12]) == ("x", b"HTTP/1.1 100")
+    assert (request["text"], answer.splitlines()[0]) == ("x", b"HTTP/1.1 100 Continue")
 
 
 def test_a_hand_written_request_is_accepted():
