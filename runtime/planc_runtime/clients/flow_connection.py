@@ -23,6 +23,7 @@ from planc_runtime.interfaces.client import (
     RequestJournal,
 )
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.plan.cell_texts import WrittenArguments
 from planc_vocabulary.cluster_tag import ClusterTag
 
 _Pending = Reply | Exception | float | Coroutine[Any, Any, Reply] | tuple[str, tuple[Any, ...]]
@@ -99,7 +100,7 @@ class _FlowRunner:
     async def invoke(self, operation: str, args: Sequence[Any]) -> Reply:
         spec, loop = self._operations[operation], asyncio.get_running_loop()
         assert spec.flow is not None
-        self._steps = flow_steps(spec, spec.flow, tuple(args), self._clock)
+        self._steps = flow_steps(spec, spec.flow, args, self._clock)
         if self.journal is not None:
             self.journal.begin_flow(spec.verb)
         reply: Reply | None = None
@@ -180,7 +181,8 @@ class _FlowRunner:
             self._senders[name] = (
                 inner.sender(name, self) if isinstance(inner, HasFastPath) else None
             )
-        sender = self._senders[name]
+        # A prepared request would insert a cell such as `TRUE` as `true`.
+        sender = None if isinstance(args, WrittenArguments) else self._senders[name]
         if sender is not None and sender.send(args, now):
             self._sender = sender
         else:

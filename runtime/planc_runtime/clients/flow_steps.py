@@ -17,8 +17,9 @@ from planc_runtime.history.operation_kinds import CHECKPOINTS, EXPECT, PASSED, S
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import SUCCEEDED, ReplyClass
+from planc_runtime.plan.cell_texts import CELL_TEXTS, named_arguments, texts_at
 from planc_runtime.plan.scope import response_name
-from planc_runtime.plan.value_range_checks import check_growth
+from planc_runtime.plan.value_range_checks import GrowthCheck
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.scenario_facts import VALUE_FIELD
 
@@ -66,6 +67,7 @@ class LetStep:
     text: str
     name: str
     value: Callable[[Scope], Any]
+    cell_texts: Callable[[Scope], Any]
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,6 +83,7 @@ class ForStep:
     name: str | None
     values: Callable[[Scope], Sequence[Any]]
     exit: int
+    cell_texts: Callable[[Scope], Any] = lambda names: None
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,10 +118,10 @@ Steps = Generator[Action, Any, Reply]
 
 
 def flow_steps(
-    operation: OperationSpec, flow: FlowSpec, args: Arguments, clock: Callable[[], float]
+    operation: OperationSpec, flow: FlowSpec, args: Sequence[Any], clock: Callable[[], float]
 ) -> Steps:
     """Yield the actions of one run of a flow, and return its reply."""
-    names = dict(zip(operation.parameters, args, strict=True))
+    names = named_arguments(operation.parameters, args)
     return FlowRun(operation, flow, names, clock).through(range(len(flow.steps)))
 
 
@@ -135,6 +138,7 @@ class FlowRun:
     _changed: bool = False
     _unconfirmed: Reply | None = None
     _deadlines: dict[int, float] = field(default_factory=dict)
+    _growth: dict[str, GrowthCheck] = field(default_factory=dict)
 
     def through(self, positions: Container[int]) -> Steps:
         """Run until the flow stops, or its next step is not at one of these positions."""
@@ -198,6 +202,8 @@ class FlowRun:
         if step.name is not None:
             latency = self.clock() - began if step.use.fields else 0.0
             step.use.bind(self.names, step.name, reply, latency, is_error=is_error)
+            if CELL_TEXTS in self.names:
+                self._keep_texts(step.name, None)
         return self.position + 1
 
     def _compute(
@@ -217,7 +223,9 @@ class FlowRun:
                 case LetStep():
                     value = step.value(self.names)
                     if step.name in self.names:
-                        check_growth(value)
+                        self._growth.setdefault(step.name, GrowthCheck()).check(value)
+                    if CELL_TEXTS in self.names:
+                        self._keep_texts(step.name, step.cell_texts(self.names))
                     self.names[step.name] = value
                     self.names.pop(response_name(step.name), None)
                     return following
@@ -238,8 +246,16 @@ class FlowRun:
             return step.exit
         self.names[progress] = values, index + 1
         if step.name is not None:
+            if CELL_TEXTS in self.names:
+                if index == 0:
+                    self._keep_texts(progress, step.cell_texts(self.names))
+                self._keep_texts(step.name, texts_at(self.names[CELL_TEXTS][progress], index))
             self.names[step.name] = values[index]
         return self.position + 1
+
+    def _keep_texts(self, name: str, texts: Any) -> None:
+        # A checkpoint shares the earlier dictionary.
+        self.names[CELL_TEXTS] = {**self.names[CELL_TEXTS], name: texts}
 
     def _next_round(self, step: UntilStep) -> int | Reply:
         deadline = self._deadlines.setdefault(self.position, self.clock() + step.within)

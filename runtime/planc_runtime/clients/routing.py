@@ -33,6 +33,7 @@ from planc_runtime.clients.transport import (
 from planc_runtime.interfaces.client import FastSender, OperationObserver, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import LATE, ReplyClass
+from planc_runtime.plan.cell_texts import named_arguments
 from planc_vocabulary.additions import Added
 
 PAUSE = 0.02
@@ -103,7 +104,7 @@ class RoutedConnection:
 
     async def invoke(self, operation: str, args: Sequence[Any]) -> Reply:
         operation_spec = self._spec.operations[operation]
-        scope = dict(zip(operation_spec.parameters, args, strict=True))
+        scope = named_arguments(operation_spec.parameters, args)
         if self._start_timeout:
             await self.prepare()
         if not self._chosen:

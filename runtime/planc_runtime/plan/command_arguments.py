@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.expr import Expr, describe, only_expressions, value_of
+from planc_runtime.plan.cell_texts import as_typed
+from planc_runtime.plan.expr import Expr, cell_texts_of, describe, only_expressions, value_of
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.value_formatting import as_text, show
@@ -27,7 +28,8 @@ class EachArgument(Expr):
                 f"`{self.describe()}` needs a list, but its value is {show(found)}",
                 help='write the arguments as a list, such as ["--level", "3"], or remove `each of`',
             )
-        return [as_text(value_of(each, scope)) for each in found]
+        typed = as_typed(found, cell_texts_of(self.items, scope))
+        return [as_text(value_of(each, scope)) for each in typed]
 
     def describe(self) -> str:
         return f"each of {describe(self.items)}"

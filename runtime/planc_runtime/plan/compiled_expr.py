@@ -16,6 +16,7 @@ from json.encoder import encode_basestring_ascii as quoted
 from typing import Any
 
 from planc_runtime.interfaces.http_headers import Headers
+from planc_runtime.plan.cell_texts import CELL_TEXTS
 from planc_runtime.plan.compound_expr import Both, Call, Either, IfElse, Items, Negate, Record, Text
 from planc_runtime.plan.expr import BINARY, Binary, Expr, Field, NamedValue, Var, value_of
 from planc_runtime.plan.scope import Scope, SystemView
@@ -239,6 +240,8 @@ def compile_expr(
         return slow, None
 
     def value(names: Names) -> Any:
+        if CELL_TEXTS in names:
+            return slow(names)
         try:
             return compiled(names)
         except Exception:

@@ -7,11 +7,13 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.errors import CannotRun
+from planc_runtime.plan.cell_texts import as_typed, texts_at
 from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.expr import (
     Binary,
     Binding,
     Expr,
+    cell_texts_of,
     describe,
     only_expressions,
     operand,
@@ -34,9 +36,14 @@ from planc_runtime.plan.truth import (
     require_each_node,
 )
 from planc_runtime.plan.value_formatting import show
-from planc_runtime.plan.written_cells import inserted_text
+from planc_runtime.plan.written_cells import inserted_text, inserted_value
 
 _OF_ITEMS = frozenset({"sorted", "min", "max", "sum"})
+_OF_TEXT = frozenset({"str", "text", "base64", "url_encode", "crlf", "unescape", "unique_key"})
+"""The functions that use their arguments as text."""
+_FORMS = frozenset({"form", "multipart"})
+"""The functions that use each field of their arguments as text."""
+_ENDS = {"first": 0, "last": -1}
 _FIXES = {
     "records": "name a field, as in `sorted(rows by id)` or `max(rows.id)`",
     "strings": "convert them with `int` or `float` where they are read",
@@ -136,6 +143,9 @@ class OrNone(Expr):
             scope.replaced.append(missing)
             return None
 
+    def cell_texts(self, scope: Scope) -> Any:
+        return cell_texts_of(self.inner, scope)
+
     def binding(self) -> Binding:
         return Binding.OR
 
@@ -155,6 +165,11 @@ class OrElse(OrNone):
     def value(self, scope: Scope) -> Any:
         found = OrNone.value(self, scope)
         return value_of(self.default, scope) if found is None else found
+
+    def cell_texts(self, scope: Scope) -> Any:
+        if (default := cell_texts_of(self.default, scope)) and OrNone.value(self, scope) is None:
+            return default
+        return cell_texts_of(self.inner, scope)
 
     def binding(self) -> Binding:
         return Binding.ATOM
@@ -178,6 +193,12 @@ class IfElse(Expr):
         holds = is_true(self.condition, scope)
         return value_of(self.then if holds else self.otherwise, scope)
 
+    def cell_texts(self, scope: Scope) -> Any:
+        then, otherwise = cell_texts_of(self.then, scope), cell_texts_of(self.otherwise, scope)
+        if not (then or otherwise):
+            return None
+        return then if is_true(self.condition, scope) else otherwise
+
     def binding(self) -> Binding:
         return Binding.CONDITIONAL
 
@@ -198,6 +219,9 @@ class Record(Expr):
     def value(self, scope: Scope) -> dict[str, Any]:
         return {key: deep_value(item, scope) for key, item in self.fields.items()}
 
+    def cell_texts(self, scope: Scope) -> Any:
+        return cell_texts_of(self.fields, scope)
+
     def describe(self) -> str:
         return "{" + ", ".join(f"{k}: {describe(v)}" for k, v in self.fields.items()) + "}"
 
@@ -214,6 +238,10 @@ class ComputedRecord(Expr):
     def value(self, scope: Scope) -> dict[str, Any]:
         values = [deep_value(item, scope) for item in self.fields.values()]
         return dict(zip(distinct_names(self.fields, scope), values, strict=True))
+
+    def cell_texts(self, scope: Scope) -> Any:
+        texts = cell_texts_of(list(self.fields.values()), scope)
+        return texts and dict(zip(distinct_names(self.fields, scope), texts, strict=True))
 
     def describe(self) -> str:
         pairs = (f"{describe(name)}: {describe(item)}" for name, item in self.fields.items())
@@ -248,6 +276,9 @@ class Items(Expr):
 
     def value(self, scope: Scope) -> list[Any]:
         return [deep_value(item, scope) for item in self.members]
+
+    def cell_texts(self, scope: Scope) -> Any:
+        return cell_texts_of(self.members, scope)
 
     def describe(self) -> str:
         return "[" + ", ".join(map(describe, self.members)) + "]"
@@ -287,7 +318,7 @@ class Call(Expr):
     wants_scope: bool = False
 
     def value(self, scope: Scope) -> Any:
-        values = [value_of(argument, scope) for argument in self.arguments]
+        values = [self._argument(argument, scope) for argument in self.arguments]
         if self.name in QUANTIFIERS:
             require_each_node(self.name, self.arguments[0], values[0], scope)
         if scope.strict_types and self.name in LIST_CONDITIONS:
@@ -300,6 +331,16 @@ class Call(Expr):
                 raise WrongItems(message, help=_FIXES[kind]) from None
             shown = ", ".join(map(show, values))
             raise Missing(f"{self.name}({shown}) has no value: {error}") from None
+
+    def _argument(self, argument: Any, scope: Scope) -> Any:
+        if self.name in _FORMS:
+            return as_typed(value_of(argument, scope), cell_texts_of(argument, scope))
+        return (inserted_value if self.name in _OF_TEXT else value_of)(argument, scope)
+
+    def cell_texts(self, scope: Scope) -> Any:
+        if self.name not in _ENDS:
+            return None
+        return texts_at(cell_texts_of(self.arguments[0], scope), _ENDS[self.name])
 
     def _kind_of_wrong_items(self, values: list[Any]) -> str:
         """Items of several types, or a none among them, may be the system's fault."""

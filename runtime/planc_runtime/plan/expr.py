@@ -21,6 +21,7 @@ from typing import Any, NoReturn
 from planc_runtime.errors import PlancError
 from planc_runtime.interfaces.exchange import Quote
 from planc_runtime.plan.ambiguous_names import IS_KEY
+from planc_runtime.plan.cell_texts import CELL_TEXTS, texts_at
 from planc_runtime.plan.comparisons import LENIENT, STRICT, InvalidComparison
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import NodeSet, TestedName, field_of
@@ -67,6 +68,13 @@ class Expr:
     def parts(self) -> Iterable[Expr]:
         """Return the direct subexpressions."""
         return ()
+
+    def cell_texts(self, scope: Scope) -> Any:
+        """Return the texts of the Boolean cells in the value, as the module `cell_texts` has them.
+
+        Without such a cell nothing is evaluated, because that could draw a unique value.
+        """
+        return None
 
     def witness(self, scope: Scope) -> Iterator[str]:
         """Yield the relevant operand values as evidence: 'count(leaders(store)) was 2'."""
@@ -137,6 +145,22 @@ class Expr:
 def value_of(thing: Any, scope: Scope) -> Any:
     """Evaluate an expression. Any other object is returned unchanged."""
     return thing.value(scope) if isinstance(thing, Expr) else thing
+
+
+def cell_texts_of(thing: Any, scope: Scope) -> Any:
+    """Return `Expr.cell_texts` of an expression, or of a literal with expressions inside it."""
+    if isinstance(thing, Expr):
+        try:
+            return thing.cell_texts(scope)
+        except Missing:
+            return None
+    if isinstance(thing, Mapping):
+        fields = {key: cell_texts_of(each, scope) for key, each in thing.items()}
+        return fields if any(fields.values()) else None
+    if isinstance(thing, list | tuple):
+        items = [cell_texts_of(each, scope) for each in thing]
+        return items if any(items) else None
+    return None
 
 
 def describe(thing: Any) -> str:
@@ -256,6 +280,9 @@ class NamedValue(Expr):
     def value(self, scope: Scope) -> Any:
         return value_of(self.known, scope)
 
+    def cell_texts(self, scope: Scope) -> Any:
+        return self.known.cell_texts(scope) if isinstance(self.known, Expr) else None
+
     def describe(self) -> str:
         found = self.name or (self.location and assigned_name(self.location))
         return found or ("the reply" if self.location else show(self.known))
@@ -314,6 +341,11 @@ class Var(Expr):
             raise Missing(f"there is no {self.name} here")
         return value_of(scope.names[self.name], scope)
 
+    def cell_texts(self, scope: Scope) -> Any:
+        if isinstance(named := scope.names.get(self.name), Expr):
+            return named.cell_texts(scope)
+        return texts_at(scope.names.get(CELL_TEXTS), self.name)
+
     def response(self, scope: Scope) -> Mapping[str, Any]:
         """Return the fields of the response, if this names the result of a call in a flow."""
         found: Mapping[str, Any] = scope.names.get(response_name(self.name), {})
@@ -346,6 +378,10 @@ class Field(Expr):
             if isinstance(missing, NotObserved) or not _is_node_status(owner, scope):
                 raise
             raise NotObserved(f"{owner.describe()}: {missing.message}") from None
+
+    def cell_texts(self, scope: Scope) -> Any:
+        texts = self.owner.cell_texts(scope)
+        return texts and texts_at(texts, value_of(self.key, scope))
 
     def for_presence_test(self) -> Expr:
         return type(self)(self.owner, TestedName(self.key)) if type(self.key) is str else self
@@ -448,6 +484,19 @@ class Binary(Expr):
         except (TypeError, ZeroDivisionError) as error:
             shown = f"{show(left)} {self.symbol} {show(right)}"
             raise Missing(f"{shown} has no value: {error}") from None
+
+    def cell_texts(self, scope: Scope) -> Any:
+        if self.symbol != "+":
+            return None
+        left, right = cell_texts_of(self.left, scope), cell_texts_of(self.right, scope)
+        if not (isinstance(left, list) or isinstance(right, list)):
+            return None
+        return [
+            texts_at(texts, at)
+            for side, texts in ((self.left, left), (self.right, right))
+            if isinstance(items := value_of(side, scope), list | tuple)
+            for at in range(len(items))
+        ]
 
     def binding(self) -> Binding:
         if self.symbol == "-" and isinstance(self.left, int) and self.left == 0:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import operator
 from typing import Any, TypeVar
 
 from planc_runtime.errors import CannotRun
@@ -18,9 +19,25 @@ def check_limit(limit: Limit, value: Number) -> Number:
     return value
 
 
-def check_growth(value: Any) -> None:
-    """Raise CannotRun if `set` has made a value too large, as a loop can in a few rounds."""
-    check_limit(CONSTANT_SIZE, _measure(value, {}, 0)[0])
+class GrowthCheck:
+    """The limits on the values that `set` gives to one name, which a loop reaches in a few rounds.
+
+    A loop that appends would measure its whole list in each round, so only new items are measured.
+    """
+
+    def __init__(self) -> None:
+        self._items: list[Any] = []
+        self._size = 1
+
+    def check(self, value: Any) -> None:
+        """Raise CannotRun if the value is too large."""
+        items = value if isinstance(value, list) else []
+        earlier = self._items
+        if 0 < len(earlier) <= len(items) and all(map(operator.is_, earlier, items)):
+            size = self._size - 1 + _measure(items[len(earlier) :], {}, 0)[0]
+        else:
+            size = _measure(value, {}, 0)[0]
+        self._items, self._size = items, check_limit(CONSTANT_SIZE, size)
 
 
 def _measure(value: Any, known: dict[int, tuple[int, int]], level: int) -> tuple[int, int]:
@@ -44,7 +61,7 @@ def _measure(value: Any, known: dict[int, tuple[int, int]], level: int) -> tuple
 
 
 def _measure_parts(parts: Any, known: dict[int, tuple[int, int]], level: int) -> tuple[int, int]:
-    # A loop that appends measures its list in each round, so the usual lists need a fast way.
+    # A loop may measure a long list in each round, so the usual lists need a fast way.
     types = set(map(type, parts))
     if types == {str}:
         return 1 + max(len(parts), sum(map(len, parts))), 1

@@ -16,17 +16,19 @@ from planc_runtime.plan.expr import ErrorExpr, Expr, Field, NamedValue, describe
 from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.status_reads import parts_of
-from planc_runtime.plan.value_range_checks import check_growth
+from planc_runtime.plan.value_range_checks import GrowthCheck
+from planc_runtime.plan.written_cells import WrittenValue
 
 CHOICES: ContextVar[dict[Expr, Any] | None] = ContextVar("planc_choices", default=None)
 """The value of each `Choice` in the running scenario. Earlier simulators keep none."""
 _IS_IN_STATEMENT = ContextVar("planc_is_in_statement", default=False)
 
 
+@dataclass(frozen=True, eq=False, slots=True)
 class Variable(NamedValue):
     """A name that `let` and `set` give values to. It is the only expression that can change."""
 
-    __slots__ = ()
+    growth: GrowthCheck = field(default_factory=GrowthCheck, init=False, repr=False)
 
     @property
     def has_value(self) -> bool:
@@ -38,7 +40,8 @@ class Variable(NamedValue):
         # The result of a call stays whole, because it has fields beside its value.
         plain = result if type(result) is NamedValue else NamedValue(result)
         if self.has_value:
-            check_growth(plain.known)
+            value = plain.known
+            self.growth.check(value.known if isinstance(value, WrittenValue) else value)
         for name in ("known", "location", "quotes"):
             object.__setattr__(self, name, getattr(plain, name))
 

@@ -186,6 +186,86 @@ def test_a_string_gets_a_cell_as_it_was_typed():
     assert verdicts() == {"3.1 true 01067 <a>": "passed", "3.10 TRUE 10115 < a >": "passed"}
 
 
+PASSED_ON = """plan "Booleans"
+
+service echo {
+  python "echo:main"
+  ports  http 8000
+}
+
+cluster echoes { nodes 2 of echo }
+
+client api {
+  send(x)  POST "/{x}" header Note "{x}" body "{x}" returns text
+  fill(x)  POST "/" form [{ a: x }, { b: [true, x] }] returns text
+  typed(r) POST "/{r.f}" json r returns "{text} {r.f}"
+  plain(x) GET "/{x}" returns text
+  chain(x) as read flow {
+    let kept = [x]
+    for each_one in kept + [x] {
+      let sent = call plain(each_one)
+      expect sent == "/TRUE"
+    }
+    set kept = [true]
+    expect call plain(kept[0]) has value == "/true"
+  }
+  relay(x) flow {
+    expect call plain(x) has value == "/TRUE"
+  }
+}
+
+steps shows(x) {
+  expect "{x}" == "TRUE"
+}
+
+scenario "a cell is passed on" {
+  cases from "words.csv"
+  expect call api.send(flag) has value == "/TRUE TRUE TRUE"
+  expect call api.send(true) has value == "/true true true"
+  expect call api.plain(flag) on all of echoes has value == "/TRUE"
+  expect call api.fill(flag) has value == "/ a=TRUE&b=true&b=TRUE"
+  expect call api.typed({ f: flag }) has value == "/TRUE {{\\"f\\": true}} TRUE"
+  call api.chain(flag)
+  call api.relay(flag)
+  let kept = flag
+  let rows = [{ f: true }]
+  repeat 2 times { set rows = rows + [{ f: kept }] }
+  expect "{kept} {rows[0].f} {rows[1].f} {last(rows.f)}" == "TRUE true TRUE TRUE"
+  expect "{rows.f}" == "[true, true, true]"
+  expect "{if kept then kept else false} {not kept} {str(kept)}" == "TRUE false TRUE"
+  expect kept == true and rows[2] == { f: true }
+  for row in [rows[1]] {
+    shows(row.f)
+  }
+  over 100ms {
+    for each_one in [kept] { shows(each_one) }
+  }
+  set kept = true
+  expect "{kept}" == "true"
+}
+"""
+ECHO = """import asyncio, re
+
+async def answer(reader, writer):
+    while data := (await reader.read(4096)).decode():
+        head, _, body = data.partition("\\r\\n\\r\\n")
+        text = " ".join([head.split()[1], *re.findall("(?i)note: (\\\\w+)", head), body]).strip()
+        writer.write(f"HTTP/1.1 200 OK\\r\\nContent-Length: {len(text)}\\r\\n\\r\\n{text}".encode())
+
+async def main(node):
+    await (await asyncio.start_server(answer, node.ip, node.ports["http"])).serve_forever()
+"""
+
+
+@pytest.mark.process
+def test_a_boolean_cell_keeps_its_text_wherever_it_is_passed():
+    PLAN_FILE.write_text(PASSED_ON)
+    Path("plans/echo.py").write_text(ECHO)
+    ROWS_FILE.write_text("flag\nTRUE\n")
+    done = launch.planc("run")
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
 @pytest.mark.parametrize("value", [(3.1, "3.10"), (True, "TRUE"), (3, " 3")])
 def test_a_command_gets_a_cell_as_one_argument(value):
     command = api.text("install --version ", api.let("version", api.cell(*value)))

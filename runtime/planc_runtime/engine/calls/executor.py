@@ -55,9 +55,10 @@ from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.exchange import Quote, RequestFailed
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import BUSY_STATUSES, ReplyClass
+from planc_runtime.plan.cell_texts import with_argument_texts
 from planc_runtime.plan.entities import Client, Schedule
 from planc_runtime.plan.excerpts import excerpt
-from planc_runtime.plan.expr import evaluate
+from planc_runtime.plan.expr import cell_texts_of, evaluate
 from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.requests import NOTHING, Http
@@ -234,9 +235,10 @@ class CallExecutor:
         """See `AbsentKeys.assume`."""
         self.absent_keys.assume(client, operation, reply)
 
-    async def _values(self, args: Sequence[Any]) -> list[Any]:
+    async def _values(self, args: Sequence[Any]) -> Sequence[Any]:
         scope = self.context.scope()
-        return [await evaluate(argument, scope) for argument in args]
+        values = [await evaluate(argument, scope) for argument in args]
+        return with_argument_texts(values, [cell_texts_of(each, scope) for each in args])
 
     async def _invoke(
         self, client: Client, operation: str, values: Sequence[Any], on: Any, origin: Any
@@ -506,7 +508,7 @@ async def run_flow(
 ) -> Reply:
     """Run a flow as separate calls, so that the effect and the response of each are known."""
     assert operation.flow is not None
-    steps, reply = flow_steps(operation, operation.flow, tuple(values), clock), None
+    steps, reply = flow_steps(operation, operation.flow, values, clock), None
     while True:
         try:
             action = steps.send(reply)

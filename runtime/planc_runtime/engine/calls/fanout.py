@@ -15,10 +15,11 @@ from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, check_counts
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.compound_expr import Text
-from planc_runtime.plan.expr import NamedValue, describe, evaluate, value_of
+from planc_runtime.plan.expr import NamedValue, cell_texts_of, describe, evaluate, value_of
 from planc_runtime.plan.node_targets import nodes_in, with_port
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.written_cells import with_texts
 from planc_vocabulary.port_selection import having_port
 
 T = TypeVar("T")
@@ -91,11 +92,7 @@ class Fanout:
                 # The client's `route` chooses among the nodes of a cluster.
                 nodes = []
             else:
-                arguments = (
-                    client,
-                    operation,
-                    *[await evaluate(a, self.context.scope()) for a in given],
-                )
+                arguments = (client, operation, *[await self._taken(each) for each in given])
         if not nodes:
             return {"": replace(step, options={**step.options, "on": NamedValue(found)})}, False
         steps = {
@@ -107,6 +104,11 @@ class Fanout:
             for node in nodes
         }
         return steps, found.how == "each"
+
+    async def _taken(self, argument: Any) -> Any:
+        """Evaluate an argument once, so that all nodes get the same value."""
+        scope = self.context.scope()
+        return with_texts(await evaluate(argument, scope), cell_texts_of(argument, scope))
 
     async def _resolved(self, target: Any) -> NodeSet:
         """Return the nodes of a target, waiting for roles to be filled."""

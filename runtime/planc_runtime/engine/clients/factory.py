@@ -57,6 +57,7 @@ from planc_runtime.plan.requests import (
 )
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.status_code_extraction import statuses_in
+from planc_runtime.plan.written_cells import inserted_value
 from planc_vocabulary.port_selection import having_port, port_number
 from planc_vocabulary.simulator_versions import READS_AFRESH, STRESS_RUNS
 
@@ -356,7 +357,8 @@ def _builder(action: Request, scope: Scope) -> Callable[[clients.Scope], clients
             case Http():
                 return _http(action, inner)
             case Redis():
-                return clients.RedisCommand(tuple(value_of(word, inner) for word in action.words))
+                words = (inserted_value(word, inner) for word in action.words)
+                return clients.RedisCommand(tuple(words))
             case Query(texts=texts):
                 statements = (partial(statement, text, scope) for text in texts)
                 return clients.Queries(tuple(statements))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -22,10 +22,11 @@ from planc_runtime.clients.flow_steps import (
     WhenStep,
 )
 from planc_runtime.engine.clients.flow_remainder import checkpoints_of
+from planc_runtime.plan.cell_texts import CELL_TEXTS, with_argument_texts
 from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.compiled_expr import compile_expr
 from planc_runtime.plan.entities import Client
-from planc_runtime.plan.expr import Expr, Var, describe, subexpressions, value_of
+from planc_runtime.plan.expr import Expr, Var, cell_texts_of, describe, subexpressions, value_of
 from planc_runtime.plan.flows import (
     Flow,
     FlowCall,
@@ -92,10 +93,13 @@ def _computing_step(step: FlowLet | FlowWhen | FlowFor | FlowUntil, scope: Scope
     def holds(names: clients.Scope) -> bool:
         return is_true(step.value, _strict(names, scope))
 
+    def texts(names: clients.Scope) -> Any:
+        return cell_texts_of(step.value, _strict(names, scope))
+
     text = describe(step.value)
     match step:
         case FlowLet():
-            return LetStep(text, step.name, value)
+            return LetStep(text, step.name, value, texts)
         case FlowWhen():
             return WhenStep(text, holds, step.exit)
         case FlowUntil():
@@ -105,7 +109,9 @@ def _computing_step(step: FlowLet | FlowWhen | FlowFor | FlowUntil, scope: Scope
                 text, None, lambda names: loop_items(Range(1, int(value(names)))), step.exit
             )
         case FlowFor():
-            return ForStep(text, step.name, lambda names: loop_items(value(names)), step.exit)
+            return ForStep(
+                text, step.name, lambda names: loop_items(value(names)), step.exit, texts
+            )
 
 
 def _strict(names: clients.Scope, scope: Scope) -> Scope:
@@ -120,7 +126,7 @@ def _call(client: Client, flow: Flow, step: FlowCall, scope: Scope) -> CallStep:
     if step.until is not None:
         until, statuses = compile_expr(step.until, scope.view)[0], awaited_statuses(step.until)
         poll = Poll(until, statuses, float(step.every), float(step.within))
-    arguments = _arguments([compile_expr(each, scope.view)[0] for each in step.arguments])
+    arguments = _arguments(step.arguments, scope)
     if needed := needed_as_text(client, flow, step):
         arguments = _unless_none(arguments, needed, scope)
     verb = client.operations[step.operation].meaning.verb
@@ -136,13 +142,17 @@ def _call(client: Client, flow: Flow, step: FlowCall, scope: Scope) -> CallStep:
     )
 
 
-def _arguments(
-    functions: list[Callable[[clients.Scope], Any]],
-) -> Callable[[clients.Scope], clients.Arguments]:
-    if len(functions) == 1:
-        (only,) = functions
-        return lambda names: (only(names),)
-    return lambda names: tuple([function(names) for function in functions])
+def _arguments(given: Sequence[Any], scope: Scope) -> Callable[[clients.Scope], clients.Arguments]:
+    functions = [compile_expr(each, scope.view)[0] for each in given]
+
+    def arguments(names: clients.Scope) -> clients.Arguments:
+        values = [function(names) for function in functions]
+        if CELL_TEXTS not in names:
+            return tuple(values)
+        inner = Scope(names, scope.view)
+        return with_argument_texts(values, [cell_texts_of(each, inner) for each in given])
+
+    return arguments
 
 
 def _unless_none(

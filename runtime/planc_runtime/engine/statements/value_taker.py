@@ -14,10 +14,12 @@ from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, check_counts
 from planc_runtime.interfaces.exchange import RequestFailed
 from planc_runtime.plan.call_results import MultiNodeResult, quotes_in
+from planc_runtime.plan.cell_texts import texts_at
 from planc_runtime.plan.expr import (
     ErrorExpr,
     Expr,
     NamedValue,
+    cell_texts_of,
     describe,
     evaluate,
     prefetch,
@@ -29,6 +31,7 @@ from planc_runtime.plan.node_targets import AnyOf, InRole, NodeGroup, OneNode
 from planc_runtime.plan.nodeset import NodeSet, NodeView
 from planc_runtime.plan.scope import Missing, Scope, WrongItems
 from planc_runtime.plan.variables import Argument, Variable, as_written
+from planc_runtime.plan.written_cells import with_texts
 
 
 @dataclass(slots=True)
@@ -60,7 +63,11 @@ class ValueTaker:
         await self.starting.wait_for(values)
         await self.context.refresh(values)
         with self.context.executing(describe(values)):
-            return loop_items(await evaluate(values, self.scope()))
+            scope = self.scope()
+            items = loop_items(await evaluate(values, scope))
+            if not (texts := cell_texts_of(values, scope)):
+                return items
+            return [with_texts(each, texts_at(texts, at)) for at, each in enumerate(items)]
 
     async def arguments(self, given: Sequence[Any], location: SourceLocation | None) -> list[Any]:
         """Return the arguments of a named block with the values that they have now."""
@@ -113,6 +120,7 @@ class ValueTaker:
         if isinstance(found, NodeSet):
             apart = value_of(value, replace(scope, taken=_nodes_among(earlier, scope)))
             found = apart if len(apart) == len(found) else found
+        found = with_texts(found, cell_texts_of(value, scope))
         return NamedValue(found, name, quotes=quotes_in(value, scope))
 
     def scope(self, rng: Random | None = None) -> Scope:
@@ -129,7 +137,8 @@ class ValueTaker:
 def _named(name: str, value: Any, scope: Scope) -> NamedValue:
     quotes = quotes_in(value, scope)
     try:
-        return NamedValue(value_of(value, scope), name, quotes=quotes)
+        found = with_texts(value_of(value, scope), cell_texts_of(value, scope))
+        return NamedValue(found, name, quotes=quotes)
     except WrongItems:
         raise
     except Missing as missing:

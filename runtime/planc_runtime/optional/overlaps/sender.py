@@ -20,9 +20,10 @@ from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.optional.overlaps.earlier_steps import texts_in
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.cell_texts import with_argument_texts
 from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.entities import Client
-from planc_runtime.plan.expr import describe, evaluate
+from planc_runtime.plan.expr import cell_texts_of, describe, evaluate
 from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.requests import Http, Query
 from planc_runtime.plan.scope import Missing
@@ -111,7 +112,8 @@ class Sender:
         client, operation, *arguments = step.arguments
         nodes, host = await self._executor.route(client, step.options["on"], step.options["origin"])
         values = [await self.value_of(each) for each in arguments]
-        return Call(client, operation, values, tuple(nodes), host)
+        texts = [cell_texts_of(each, self._context.scope()) for each in arguments]
+        return Call(client, operation, with_argument_texts(values, texts), tuple(nodes), host)
 
     async def log_in(self, call: Call) -> None:
         """Log in before a snapshot is taken, so that it has the cookie jar and the sessions."""
