@@ -219,6 +219,20 @@ def whole_number(at_least: int, limit: Limit | None = None, unit: int = 1) -> An
     return read
 
 
+def title_or_expression(text: str) -> str:
+    """Parse the value of `-k`. Text that is no expression, such as `does not lose`, is a phrase.
+
+    pytest accepts no spaces in a keyword, so each title is also a keyword with underscores.
+    """
+    is_phrase = any(
+        before not in ("and", "or", "not") and word not in ("and", "or")
+        for before, word in pairwise(text.split())
+    )
+    if is_phrase and "(" not in text:
+        return re.sub(r"\W+", "_", text.strip())
+    return expression(text)
+
+
 def expression(text: str) -> str:
     """Parse an expression of `-k` or `-m`, rejecting two words with no operator between them."""
     words = re.findall(r"[()]|[^\s()]+", text)

@@ -8,7 +8,14 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.cli import engine_options, kubernetes_options
-from planc.cli.arguments import Parser, expression, factor, one_of, whole_number
+from planc.cli.arguments import (
+    Parser,
+    expression,
+    factor,
+    one_of,
+    title_or_expression,
+    whole_number,
+)
 from planc.errors import UsageError, suggestion
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc_host.planted_bug_option import AddPlant
@@ -109,7 +116,12 @@ def run_parser() -> Parser:
 def _add_selection(parser: Parser) -> None:
     parser.section("selection (default: all scenarios)")
     option = parser.option
-    option("-k", type=expression, metavar="EXPR", help="scenarios whose title or test name matches")
+    option(
+        "-k",
+        type=title_or_expression,
+        metavar="EXPR",
+        help="scenarios whose title or test name matches",
+    )
     option("-m", type=expression, metavar="EXPR", help="scenarios whose tags match")
     option(
         "--severity",

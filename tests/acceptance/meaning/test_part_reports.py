@@ -124,15 +124,17 @@ def test_each_part_is_reported(root: Path, command: tuple[str, ...]) -> None:
     assert "did not run</span><span>&lt;2&gt;" in page
 
 
-@pytest.mark.parametrize("command", [("planc", "run"), ("pytest",)])
-def test_the_title_of_a_part_selects_its_scenario(tmp_path: Path, command: tuple[str, ...]) -> None:
+@pytest.mark.parametrize(
+    ("command", "words"), [(("planc", "run"), "a refund does not fail"), (("pytest",), "refund")]
+)
+def test_the_title_of_a_part_selects_its_scenario(tmp_path, command, words):
     scenarios = (
         f'scenario "{title}" {{\n  steps "{part}" {{ {GOOD} }}\n}}\n'
-        for title, part in (("one", "a refund works"), ("two", "a login works"))
+        for title, part in (("one", "a refund does not fail"), ("two", "a login works"))
     )
     (Project(tmp_path).root / "plans/parts.plan").write_text(HEADER + "".join(scenarios))
 
-    done = launch.module(*command, "-k", "refund", cwd=tmp_path)
+    done = launch.module(*command, "-k", words, cwd=tmp_path)
 
     assert junit_results(tmp_path) == {"one": "passed"}, done.stdout + done.stderr
 

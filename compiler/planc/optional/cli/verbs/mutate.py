@@ -10,7 +10,13 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from planc.cli import engine_options, kubernetes_options
-from planc.cli.arguments import Parser, backend_name, expression, require_opt_in, whole_number
+from planc.cli.arguments import (
+    Parser,
+    backend_name,
+    require_opt_in,
+    title_or_expression,
+    whole_number,
+)
 from planc.cli.console import print_line, rich_console, text_width
 from planc.cli.output.diagnostics import compile_plans
 from planc.errors import UsageError
@@ -168,7 +174,10 @@ def _parser() -> Parser:
         help="apply built-in defects from outside, and check that each expectation fails",
     )
     parser.option(
-        "-k", type=expression, metavar="EXPR", help="with --controls, run only matching scenarios"
+        "-k",
+        type=title_or_expression,
+        metavar="EXPR",
+        help="with --controls, run only matching scenarios",
     )
     parser.option("--source", action="store_true", help="run mutants of the nodes' Python code")
     parser.option(
