@@ -60,7 +60,7 @@ def test_verdict(project, monkeypatch, words, body, plant, verdict, text):
     (project / "stale.xml").write_text("<testsuite><testcase><error/></testcase></testsuite>")
     summary = run(project, f"python3 -S tool.py {words}", body, plant=plant)
     assert summary.verdict == verdict, summary.because
-    assert text in "".join((summary.because, *summary.remarks))
+    assert text in "".join((summary.because, *summary.remarks, *summary.caveats))
 
 
 def test_a_command_that_hangs_fails(project):
