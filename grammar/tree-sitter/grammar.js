@@ -172,7 +172,7 @@ module.exports = grammar({
 
     needs_module: $ => seq('needs', 'module', $.module, 'from', $._source, repeat(seq('or', $._source))),
 
-    ready: $ => seq('ready', $._probe, optional(seq('has', $._expr)), 'within', $._expr),
+    ready: $ => seq('ready', $._probe, optional(seq('has', $._expr)), optional(seq('within', $._expr))),
 
     status: $ => seq('status', choice($._request, $.grpc_probe, $.status_call), optional(seq('returns', $._expr))),
 
@@ -997,9 +997,12 @@ module.exports = grammar({
     _header_value: $ => choice(
       $.text,
       $.header_call,
+      $.header_variable,
     ),
 
     header_call: $ => seq($.name, '(', optional($.arguments), ')'),
+
+    header_variable: $ => $.name,
 
     _observed: $ => choice(
       $._expr,

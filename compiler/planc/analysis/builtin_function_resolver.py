@@ -110,12 +110,12 @@ class FunctionResolver:
             return
         word = function.id if isinstance(function, n.Name) else function.name
         if isinstance(function, n.Name) and word in _OTHER_NAMES:
-            hint, message = (
-                write_instead(function.span, _OTHER_NAMES[word]),
-                f"there is no function `{word}`",
-            )
             self.problems.report(
-                "unknown-function", function.span, message, help=hint.help, fix=hint.fix
+                "unknown-function",
+                function.span,
+                f"there is no function `{word}`",
+                help=f"write `{_OTHER_NAMES[word]}` in place of `{word}`, and keep the parentheses",
+                fix=write_instead(function.span, _OTHER_NAMES[word]).fix,
             )
             return
         self.problems.unknown(

@@ -20,6 +20,7 @@ from planc_host import bundled_libraries
 from planc_vocabulary.scenario_facts import VALUE_FIELD
 
 _WORDS_FOR_BODY = ("body", "data", "response", "result", "reply", "payload")
+_WORDS_FOR_NONE = ("null", "nil", "None", "undefined")
 _DECLARING_WORDS = "let|service|cluster|client|workload|fault|steps|mock|machine|schedule"
 _MAX_SEARCHED_FILES = 200
 _MAX_SEARCHED_CHARACTERS = 200_000
@@ -37,6 +38,8 @@ def write_instead(span: Span, text: str) -> Hint:
 
 def hint_for_value(name: n.Name, scope: Scope) -> Hint | None:
     """Return the hint for a name that is a field, or the variable of a block that has ended."""
+    if name.id in _WORDS_FOR_NONE:
+        return write_instead(name.span, "none")
     return _of_ended_block(name, scope) or _of_record(name, scope) or _of_response(name, scope)
 
 

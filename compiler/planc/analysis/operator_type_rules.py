@@ -234,6 +234,8 @@ def check_pattern(resolver: ResolverBase, pattern: m.Expression, node: n.Expr) -
     if not fits(pattern.type, "text"):
         resolver.problems.report("wrong-type", node.span, "a pattern must be a string")
         return
+    if isinstance(node, n.Text):
+        _report_interpolated_counts(resolver, node)
     if not constant_folding.known(pattern) or not isinstance(
         text := constant_folding.value_of(pattern), str
     ):
@@ -242,6 +244,20 @@ def check_pattern(resolver: ResolverBase, pattern: m.Expression, node: n.Expr) -
         re.compile(text)
     except (re.error, OverflowError, RecursionError) as error:
         resolver.problems.report("bad-pattern", node.span, f"this pattern is invalid: {error}")
+
+
+def _report_interpolated_counts(resolver: ResolverBase, pattern: n.Text) -> None:
+    """In a string, `a{8}` is `a8`, so the pattern would match something else than it seems to."""
+    for part in pattern.parts:
+        if isinstance(part, n.Number) and isinstance(part.value, int):
+            count = f"{{{part.value}}}"
+            resolver.problems.report(
+                "bad-pattern",
+                part.span,
+                f"`{count}` puts the digits {part.value} into the pattern, and repeats nothing",
+                help=f"write `{{{count}}}` for a repetition",
+                fix=replace(part.span, count),
+            )
 
 
 def _arithmetic(

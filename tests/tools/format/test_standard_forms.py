@@ -85,6 +85,22 @@ def test_the_formatter_writes_the_standard_form_and_diff_sees_no_change(plans, t
 
 
 @pytest.mark.parametrize(
+    ("place", "line", "standard_line"),
+    [
+        ("8000", '\n  ready   GET "/up"', '\n  ready   GET "/up" within 10s'),
+        ("8000", "\n  ready   tcp on http  # up", "\n  ready   tcp on http within 10s  # up"),
+        ('"/items/{id}"', " header If-Match id", ' header If-Match "{id}"'),
+    ],
+)
+def test_declarations_have_standard_forms(place, line, standard_line, tmp_path):
+    plan = in_flow("call show(v)")
+    written, standard = (plan.replace(place, place + each) for each in (line, standard_line))
+
+    assert format_source(written) == format_source(standard) == standard
+    assert not verdicts(tmp_path, written, standard)
+
+
+@pytest.mark.parametrize(
     ("old", "new", "is_same"),
     [
         ("crash w1", "crash workers.w1", True),

@@ -112,6 +112,10 @@ class Calls(Expressions):
         function, arguments = children
         return n.Text(span, (n.Call(span, function, tuple(arguments or ())),))
 
+    def header_variable(self, span: Span, children: Children) -> n.Text:
+        """`key` as the value of a header is short for `"{key}"`."""
+        return n.Text(span, (children[0],))
+
     def option_header(self, span: Span, children: Children) -> Option:
         return Option("headers", span, (children[0], children[1]))
 

@@ -23,6 +23,8 @@ from planc_vocabulary.compose_files import is_compose_file
 from planc_vocabulary.protocols import GROUP
 from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, VERSIONS
 
+_READY_SECONDS = 10
+
 
 class Declarations(Statements):
     library_header = node(n.Header, "library")
@@ -106,12 +108,27 @@ class Declarations(Statements):
     source_path = node(n.Source, "path")
     tcp_check = node(n.TcpCheck)
     log_check = node(n.LogCheck)
-    ready = node(n.Ready)
     status = node(n.Status)
     metrics = node(n.Metrics)
     role = node(n.Role)
     job = node(n.Job)
     hook = node(n.Hook)
+
+    def ready(self, span: Span, children: Children) -> n.Ready:
+        """A missing deadline becomes the default one, which has no width in the source."""
+        probe, has, within = children
+        if within is None and (timeout := getattr(probe, "timeout", None)):
+            deadline = f"within {self.source.text[timeout.span.start : timeout.span.end]}"
+            self.report(
+                "PLC0118",
+                self.span(span.end, span.end),
+                "`timeout` limits one request, so this probe also needs a deadline",
+                label="`within` is missing",
+                help=f"write ` {deadline}` at the end of the line",
+                replace=f" {deadline}",
+            )
+        default = n.Quantity(self.span(span.end, span.end), _READY_SECONDS, "s")
+        return n.Ready(span, probe, has, within or default)
 
     def file_of_text(self, span: Span, children: Children) -> n.FileLine:
         path, text, mode = children

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import importlib
+import inspect
 import os
 import signal
 import sys
@@ -34,8 +35,14 @@ def resolve(entry: str) -> Callable[[NodeInfo], Awaitable[Any]]:
     return found  # type: ignore[no-any-return]
 
 
+def call_main(main: Callable[..., Awaitable[Any]], info: NodeInfo) -> Awaitable[Any]:
+    """Call a service's function, and pass the node unless the function has no parameter."""
+    has_parameter = inspect.signature(main, follow_wrapped=False).parameters
+    return main(info) if has_parameter else main()
+
+
 async def serve(main: Callable[[NodeInfo], Awaitable[Any]], info: NodeInfo) -> None:
-    task = asyncio.ensure_future(main(info))
+    task = asyncio.ensure_future(call_main(main, info))
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, task.cancel)
     try:
         await task

@@ -15,6 +15,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import IO, Any
 
+from planc_runtime.backend_support.launch.python_node_main import call_main
 from planc_runtime.backends.sim.callbacks import Callback
 from planc_runtime.backends.sim.deterministic_task_hashes import silence
 from planc_runtime.backends.sim.event_loop import SimLoop, exit_code
@@ -86,7 +87,7 @@ class Incarnation(Process):
     async def _guard(self, main: Main, info: NodeInfo) -> int:
         """Run `main` and convert its result to an exit status, as the interpreter does."""
         try:
-            await main(info)
+            await call_main(main, info)
         except asyncio.CancelledError:
             return 0
         except SystemExit as leaving:

@@ -73,3 +73,14 @@ def test_valid_lines_are_not_rewritten(text: str) -> None:
     for start in source.line_starts:
         line = line_at(source, start)
         assert suggest_rewrite(line, block_kind_at(source, line.start)) is None, line.text
+
+
+def test_a_count_in_a_pattern_needs_double_braces(tmp_path: Path) -> None:
+    line = 'expect n1.ip matches "^[0-9]{2}[.]"'
+    text = with_line("scenario", line, line)
+
+    (found,) = diagnose(text, tmp_path)
+
+    fixed = apply(text, found.fix)
+    assert '"^[0-9]{{2}}[.]"' in fixed
+    assert diagnose(fixed, tmp_path) == []

@@ -810,3 +810,11 @@ def test_a_descriptor_that_a_file_object_closed_is_not_closed_again(stage: Any) 
     finally:
         for number in others:
             os.close(number)
+
+
+def test_a_main_function_need_not_take_the_node(stage: Any) -> None:
+    async def scenario() -> str:
+        await stage.start("n1", "async def main():\n    print('started')\n")
+        return stage.log("n1")
+
+    assert "started" in stage.run(scenario)
