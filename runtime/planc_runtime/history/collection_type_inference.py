@@ -16,6 +16,7 @@ from planc_runtime.history.operation import READS, Operation, Outcome
 from planc_runtime.interfaces.text_conversion import scalar_text
 
 ADDS = frozenset({"add", "append"})
+COUNTS = frozenset({"increment", "decrement"})
 _SEPARATORS = re.compile(r"[\s,;\[\]{}()\"']+")
 """The separators between elements in the common formats of a collection."""
 
@@ -43,6 +44,22 @@ def normalize_collections(operations: list[Operation]) -> list[Operation]:
         return operations
     string_read_ids = {id(operation) for operation in reads if isinstance(operation.value, str)}
     return [_with_list_value(o) if id(o) in string_read_ids else o for o in operations]
+
+
+def normalize_unnamed_counter(operations: list[Operation]) -> list[Operation]:
+    """Return the operations with a key for the counter of `increment(amount)` and `read()`.
+
+    If no read names a key, a number that is the only argument of a change is its amount.
+    """
+    arguments = [o.args for o in operations if o.f in COUNTS and o.args]
+    has_amounts = all(len(args) == 1 and type(args[0]) in (int, float) for args in arguments)
+    reads = [operation for operation in operations if operation.f in READS]
+    if not (arguments and has_amounts and reads) or any(read.args for read in reads):
+        return operations
+    return [
+        _changed(o, args=(_COUNTER_KEY, *o.args)) if o.f in COUNTS or o.f in READS else o
+        for o in operations
+    ]
 
 
 def _is_answered(operation: Operation) -> bool:

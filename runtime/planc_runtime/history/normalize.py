@@ -7,7 +7,12 @@ that one.
 
 from __future__ import annotations
 
-from planc_runtime.history.collection_type_inference import ADDS, normalize_collections
+from planc_runtime.history.collection_type_inference import (
+    ADDS,
+    COUNTS,
+    normalize_collections,
+    normalize_unnamed_counter,
+)
 from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation
@@ -24,6 +29,8 @@ def normalize_history(history: History) -> History:
     if declared or any(canonical_verb(name) != name for name in names):
         operations = [normalize_operation(operation) for operation in operations]
         names = {operation.f for operation in operations}
+    if not names.isdisjoint(COUNTS):
+        operations = normalize_unnamed_counter(operations)
     if not names.isdisjoint(ADDS):
         operations = normalize_collections(operations)
     return history if operations is history.operations else History(operations)

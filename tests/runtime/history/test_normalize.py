@@ -109,3 +109,12 @@ def test_add_is_an_increment_if_reads_return_a_number(
         verdict = HISTORY_CHECKS[name](history, options={}, budget=Budget())
         assert verdict.result == result
         assert all("increment" not in line for line in verdict.evidence)
+
+
+@pytest.mark.parametrize("check", ["counter-total", "linearizable"])
+@pytest.mark.parametrize(("total", "result"), [(6, Result.PASSED), (4, Result.FAILED)])
+def test_the_only_argument_of_a_counter_without_a_key_is_the_amount(check, total, result) -> None:
+    changes = recorded("increment", (9,)), recorded("decrement", (4,)), recorded("increment", ())
+    history = run(*changes, recorded("read", (), total))
+
+    assert HISTORY_CHECKS[check](history, options={}, budget=Budget()).result is result
