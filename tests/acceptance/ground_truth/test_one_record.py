@@ -207,3 +207,52 @@ def test_a_pass_names_the_reads_that_it_leaves_out(tmp_path, behaviour, load, la
     first = run_plan(tmp_path, text).summary.expectations[0]
 
     assert [each.name for each in first.excuses] == [excuse]
+
+
+NOISY = """
+import asyncio
+
+async def main(node):
+    async def answer(reader, writer):
+        request = await reader.read(4096)
+        if request.startswith(b"GET"):
+            print("panic")
+        writer.write(b"HTTP/1.0 200 OK\\r\\n\\r\\n1")
+        writer.close()
+
+    await (await asyncio.start_server(answer, node.ip, 8000)).serve_forever()
+"""
+NOISY_PLAN = """plan "Reads are logged"
+service store {
+  python "noisy:main"
+  ports http 8000
+}
+client api {
+  read(k) GET "/{k}" returns text
+  write(k, v) PUT "/{k}/{v}"
+}
+scenario "it is quiet" {
+  call api.write("a", "1")
+  $lines
+}
+"""
+QUIET = 'expect no log line matches "panic"'
+
+
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        ([QUIET, DURABLE], ["failed"]),
+        ([DURABLE, QUIET], ["failed"]),
+        ([QUIET, 'expect call api.read("a")', DURABLE, 'call api.read("a")'], ["passed"]),
+        (
+            ['for word in ["fatal", "panic"] { expect no log line matches "{word}" }', DURABLE],
+            ["passed", "failed"],
+        ),
+    ],
+)
+def test_a_check_of_the_logs_covers_later_final_reads(tmp_path, lines, expected):
+    text = NOISY_PLAN.replace("$lines", "\n  ".join(lines))
+    summary = run_plan(tmp_path, text, files={"noisy.py": NOISY}).summary
+
+    assert [e.result.value for e in summary.expectations if "log line" in e.text] == expected

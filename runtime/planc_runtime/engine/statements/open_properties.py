@@ -1,8 +1,9 @@
-"""The properties of the history that planc's later requests can still refute.
+"""The properties and the checks of logs that planc's later requests can still refute.
 
 `expect history is linearizable` is judged at its line, but the next line may add final reads, and
 the check of the recovery may add probes. Each property is therefore judged again, until the plan
 itself acts on the system. That makes the order of adjacent expectations irrelevant.
+A final read can also make a node log a line, so `no log line matches` stays open too.
 """
 
 from __future__ import annotations
@@ -49,6 +50,15 @@ class _OpenProperty:
 
 
 @dataclass(slots=True)
+class _OpenLogCheck:
+    location: SourceLocation | None
+    repeat: Callable[[], Awaitable[Verdict]]
+    recorded: ExpectationSummary
+    judged: tuple[int, int]
+    """The state of the final reads when it last read the logs."""
+
+
+@dataclass(slots=True)
 class OpenProperties:
     recorder: Recorder
     oplog: OperationLog
@@ -58,6 +68,7 @@ class OpenProperties:
     """Judges a property on the requests that have been sent, given its earlier result."""
     on_close: Callable[[], None]
     _open: list[_OpenProperty] = field(default_factory=list)
+    _log_checks: list[_OpenLogCheck] = field(default_factory=list)
     _progress: tuple[int, ...] = ()
 
     def add(
@@ -71,9 +82,21 @@ class OpenProperties:
         recorded, length = self.recorder.summary.expectations[-1], len(self.oplog.history)
         self._open.append(_OpenProperty(location, wanted, window, result, recorded, length))
 
+    def add_log_check(
+        self, location: SourceLocation | None, repeat: Callable[[], Awaitable[Verdict]]
+    ) -> None:
+        """Keep open the check of the logs whose pass has just been recorded."""
+        recorded = self.recorder.summary.expectations[-1]
+        self._log_checks.append(_OpenLogCheck(location, repeat, recorded, self._reads()))
+
+    def close_log_checks(self) -> None:
+        """Make their results final, because the plan's own call may provoke a line on purpose."""
+        self._log_checks = []
+
     def close(self) -> None:
         """Make the results final, because the plan sends a request of its own."""
         self._open = []
+        self.close_log_checks()
         self.on_close()
 
     def close_for(self, condition: object) -> None:
@@ -92,6 +115,8 @@ class OpenProperties:
         for each in sorted(self._open, key=lambda each: not each.is_of_final_state):
             # Such a check has gathered its own evidence, and knows what kept it from that.
             await self._judge_again(each, only_violations=each.is_of_final_state)
+        for check in list(self._log_checks):
+            await self._read_logs_again(check)
         self._progress = self._current_progress()
 
     async def after_probes(self) -> None:
@@ -117,6 +142,20 @@ class OpenProperties:
         elif each.recorded.result is Result.PASSED:
             known = {excuse.name for excuse in each.recorded.excuses}
             each.recorded.excuses += [e for e in verdict.excuses if e.name not in known]
+
+    async def _read_logs_again(self, check: _OpenLogCheck) -> None:
+        if check.judged == self._reads() or not self.recorder.holds(check.recorded):
+            return
+        check.judged = self._reads()
+        verdict = await check.repeat()
+        if verdict.result is Result.FAILED:
+            # The recorder then drops the earlier result, which ends the repetitions.
+            self.recorder.revise(check.recorded, check.location, verdict)
+
+    def _reads(self) -> tuple[int, int]:
+        """Return a value that changes whenever an expectation may have sent final reads."""
+        # The final reads of what calls wrote are not in the history, so each property counts too.
+        return len(self.oplog.history), len(self._open)
 
     def _current_progress(self) -> tuple[int, ...]:
         faults, phases = self.faults.all, self.phases

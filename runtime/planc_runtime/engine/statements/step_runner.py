@@ -51,7 +51,7 @@ from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import UNSENT_HELP, CallCondition
 from planc_runtime.plan.call_results import AbsentResult, DataResult, MultiNodeResult, UnsentResult
 from planc_runtime.plan.cross_service import Agrees, Appears
-from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs, LevelsOff
+from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs, LevelsOff, NoLogLine
 from planc_runtime.plan.expr import CallResult, Expr, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.requests import NOTHING
@@ -384,7 +384,11 @@ class StepRunner:
         self._symptoms.note(expectation, bound, self._recorder.summary.expectations[-1])
         if isinstance(expectation, HistoryIs | AcknowledgedWrites):
             self.properties.add(location, expectation, window, verdict.result)
+        if isinstance(expectation, NoLogLine) and verdict.result is Result.PASSED and not in_block:
+            repeat = self._evaluator.log_checks.repetition(expectation, window)
+            self.properties.add_log_check(location, repeat)
         if isinstance(expectation, CallCondition):
+            self.properties.close_log_checks()
             await self._show_invariants()
         if verdict.result is Result.INCONCLUSIVE and "bounds" in verdict.data:
             self._note_recovery_bound(location, expectation, window)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -52,8 +52,33 @@ class LogChecks:
     def no_log_line(self, wanted: NoLogLine, window: Window | None) -> Verdict:
         """Check that none of the selected nodes has logged a matching line."""
         try:
-            pattern = str(value_of(wanted.pattern, self.context.scope()))
-            nodes = self._nodes(wanted.target)
+            pattern, nodes = self._subject(wanted)
+        except (Missing, KeyError) as missing:
+            return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe())
+        return self._search(wanted, window, pattern, nodes)
+
+    def repetition(
+        self, wanted: NoLogLine, window: Window | None
+    ) -> Callable[[], Awaitable[Verdict]]:
+        """Return a function that repeats a check which has just passed.
+
+        It keeps the pattern and the nodes, because a variable or the leader may change meanwhile.
+        """
+        pattern, nodes = self._subject(wanted)
+
+        async def repeat() -> Verdict:
+            await self.wait_for_output(wanted)
+            return self._search(wanted, window, pattern, nodes)
+
+        return repeat
+
+    def _subject(self, wanted: NoLogLine) -> tuple[str, list[ClusterNode]]:
+        return str(value_of(wanted.pattern, self.context.scope())), self._nodes(wanted.target)
+
+    def _search(
+        self, wanted: NoLogLine, window: Window | None, pattern: str, nodes: Sequence[ClusterNode]
+    ) -> Verdict:
+        try:
             timeline = self.phases.whole_run()
             spans = _spans(wanted.window or window, timeline)
             excepted = [timeline.intervals(each) for each in wanted.excepted]
