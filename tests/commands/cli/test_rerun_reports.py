@@ -28,7 +28,7 @@ scenario "wrong" {
   expect two == 3
 }
 """
-STEADY = ("a moment passes", "this is so", "steady", "steady / part")
+STEADY = ("a moment passes", "this is so", "steady / part")
 
 
 @pytest.fixture(params=["planc run", "pytest plans"])
