@@ -51,7 +51,7 @@ ABSENT_KEY = ExcuseRule(
     "succeeded. A load asks for keys that nobody has written yet.",
     "`fail on 404` in the client",
     "answer",
-    "{count} with 404 counted as absent keys",
+    "{count} with {statuses} counted as absent keys",
 )
 DECLINED_REQUEST = ExcuseRule(
     "declined request",
@@ -147,11 +147,12 @@ NOTHING_TO_TAKE = ExcuseRule(
 
 CATCH_UP = ExcuseRule(
     "catch-up",
-    "Final reads that lack acknowledged data are repeated for 10 s, or 2 s on a single node. A "
-    "replica may lag, and a restarted node may still be loading its data.",
+    "Final reads that lack acknowledged data are repeated for 10 s, or 2 s on a single node. They "
+    "also wait for a probe to read back its own write. A replica may lag, and a restarted node may "
+    "still be loading its data.",
     "`expect history is linearizable`",
     "round",
-    "acknowledged data was missing from the final reads for {seconds:.1f} s ({count})",
+    "acknowledged data was missing from {reads} for {seconds:.1f} s ({count})",
 )
 AVOIDED_NODE = ExcuseRule(
     "avoided node",

@@ -13,7 +13,7 @@ Only a request that names something can find it absent. A 404 for a fixed URL is
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from math import inf
 
@@ -21,6 +21,7 @@ from planc_runtime.history.operation import READS, Operation, Outcome
 from planc_runtime.history.operation_kinds import FLOW, FLOW_PROCESS, kind_of
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_vocabulary.operation_verbs import PERSISTENT_VERBS, VERBS, canonical_verb
+from planc_vocabulary.phrases import join_words
 
 CREATING_VERBS = frozenset(
     {"write", "add", "append", "increment", "decrement", "enqueue", "push", "acquire"}
@@ -31,6 +32,7 @@ READING_VERBS = frozenset({"read", "read_all", "contains", "dequeue", "pop", "wa
 """Verbs for which checkers take the value none to mean that nothing is there."""
 _TAKING_VERBS = frozenset({"dequeue", "pop"})
 _STORING_METHODS = ("POST", "PUT", "PATCH")
+_STATUSES = ("404", "410", "NOT_FOUND")
 
 
 def can_be_absent(verb: str, method: object) -> bool:
@@ -113,6 +115,15 @@ def is_assumed_absent(operation: Operation) -> bool:
     """Return whether `with_absences` has turned the 404 or 410 of this read into the value none."""
     own = operation.own
     return operation.outcome is Outcome.OK and own is not None and _is_not_found(own)
+
+
+def name_statuses(errors: Iterable[str | None]) -> str:
+    """Return the statuses of some "not found" responses for a message, such as "404 or 410".
+
+    The history has a status only at the start of the error, so no verdict may depend on this.
+    """
+    beginnings = {(error or "").partition(":")[0] for error in errors}
+    return join_words([each for each in _STATUSES if each in beginnings], "or") or '"not found"'
 
 
 class _Routes:

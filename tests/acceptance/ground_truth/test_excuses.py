@@ -15,11 +15,14 @@ import time
 
 from reference import Service, Status
 
+LOADING = {"loads_with_none": None, "loads_with_404": Status(404), "loads_with_503": Status(503)}
+
 
 class Site(Service):
     def __init__(self, node):
         super().__init__(node)
         self.values, self.jobs, self.homes = {}, {}, 0
+        self.values.update(each for each in self.recorded() if len(each) == 2)
         self.errors = len(self.recorded()) if self.has("restores_counter") else 0
 
     async def on_home(self, key):
@@ -29,10 +32,14 @@ class Site(Service):
         return Status(404) if self.has("loses_route") and self.homes % 2 == 0 else 1
 
     async def on_read(self, key):
-        return self.values.get(key, Status(404))
+        if self.after_restart(*LOADING) and self.elapsed() < 0.55:
+            return LOADING[self.behaviour]
+        return self.values.get(key, Status(410 if key == "gone" or self.has("says_410") else 404))
 
     async def on_write(self, key, value):
-        self.values[key] = value
+        is_converted = self.has("keeps_numbers") and isinstance(value, str) and "probe" in value
+        self.values[key] = 0 if is_converted else value
+        self.record(key, self.values[key])
 
     async def on_book(self, key):
         return Status(409) if self.requests % 2 else 1
@@ -108,6 +115,8 @@ RUN = "run traffic for 2s\n"
 CRASH = "run traffic for 5s { at 1s crash n1 for 300ms }\n"
 NO_ERRORS = "expect error rate == 0%"
 KEYS = "read 50%, write 50%"
+NO_LOSS = "expect no acknowledged write is lost\n"
+RESTART = "crash n1 for 300ms\n"
 NO_INCREASE = 'expect increase of metric "errors_total" of store == 0'
 WARM_UP = 'steps "warm up" { run traffic for 20s }\n'
 EXPORTS = 'steps "exports" {\n run exports for 1s at 20/s\n expect availability >= 95%\n }'
@@ -130,6 +139,21 @@ CASES = {
     "404 for a call of a key": (
         'call api.write("a", 1)\n call api.read("a")\n call api.read("b")', "home", "", "passed",
         {"absent key"},
+    ),
+    "a probe that finds its data": (RUN + RESTART + NO_LOSS, KEYS, "", "passed", set()),
+    "a probe that gets none": (
+        RUN + RESTART + NO_LOSS, KEYS, "loads_with_none", "passed", {"catch-up"}
+    ),
+    "a probe that gets 404": (
+        RUN + RESTART + NO_LOSS, KEYS, "loads_with_404", "passed", {"catch-up"}
+    ),
+    "a probe that gets errors": (RUN + RESTART + NO_LOSS, KEYS, "loads_with_503", "passed", set()),
+    "a probe whose value is converted": (
+        RUN + RESTART + NO_LOSS, KEYS, "keeps_numbers", "passed", set()
+    ),
+    "a probe after calls": (
+        'call api.write("a", 1)\n' + RESTART + NO_LOSS, KEYS, "loads_with_404", "passed",
+        {"catch-up"},
     ),
     "conflicts": (RUN + NO_ERRORS, "book", "", "passed", {"declined request"}),
     "refused connections": (
@@ -214,6 +238,39 @@ def test_the_verdict_and_its_excuses(project, body, mix, behaviour, verdict, nam
     used = [*summary.excuses, *(each for found in summary.expectations for each in found.excuses)]
     assert summary.verdict == verdict, said
     assert {each.name for each in used} - {"stress errors"} == names, said
+
+
+def test_the_lag_of_a_probe_excuses_only_the_checks_that_waited_for_it(project):
+    text = text_of(RUN + RESTART + NO_LOSS + RUN + NO_LOSS, KEYS, "loads_with_none")
+
+    first, later = run_plan(project, text, files={"website.py": SERVICE}).summary.expectations
+
+    assert [each.text for each in first.excuses] == [
+        "acknowledged data was missing from the probes before the final reads for 0.6 s (6 rounds)"
+    ]
+    assert (later.result, later.excuses) == ("passed", [])
+
+
+@pytest.mark.parametrize(
+    ("body", "behaviour", "statuses"),
+    [
+        (RUN + NO_ERRORS, "says_410", "410"),
+        (
+            'call api.write("a", 1)\n call api.read("a")\n call api.read("gone")\n'
+            'call api.read("b")',
+            "",
+            "404 or 410",
+        ),
+    ],
+    ids=["a measure", "calls"],
+)
+def test_absent_keys_are_reported_with_their_statuses(project, body, behaviour, statuses):
+    text = text_of(body, KEYS, behaviour)
+
+    summary = run_plan(project, text, files={"website.py": SERVICE}).summary
+
+    [used] = [*summary.excuses, *(each for found in summary.expectations for each in found.excuses)]
+    assert used.text == f"{used.count} answers with {statuses} counted as absent keys"
 
 
 def test_a_missed_deadline_is_reported_at_its_line(project):

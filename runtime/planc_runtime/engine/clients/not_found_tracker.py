@@ -15,6 +15,7 @@ from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.history.http_not_found import name_statuses
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -39,6 +40,7 @@ class AbsentKeys:
         self._phases = phases
         self._working: set[tuple[Client, str]] = set()
         self._assumed: dict[tuple[Client, str], object] = {}
+        self._excused_errors: set[str | None] = set()
 
     def record(self, client: Client, name: str, reply: Reply) -> None:
         """Record the reply to a call or to a final read."""
@@ -80,7 +82,8 @@ class AbsentKeys:
         excuses = self._recorder.summary.excuses
         earlier = sum(each.count for each in excuses if each.name == ABSENT_KEY.name)
         excuses[:] = (each for each in excuses if each.name != ABSENT_KEY.name)
-        excuses.append(ABSENT_KEY.used(earlier + 1))
+        self._excused_errors.add(reply.error)
+        excuses.append(ABSENT_KEY.used(earlier + 1, statuses=name_statuses(self._excused_errors)))
 
     def may_be_absent(self, client: Client, name: str, args: Sequence[Any]) -> bool:
         """Return whether a read names something that no call has stored a value in."""

@@ -76,7 +76,8 @@ class CatchUp(NamedTuple):
             if self.delay:
                 measured, kind = f"{verdict.measured}, but {self.delay}", ResultKind.OVERLOAD
                 return replace(verdict, result=Result.INCONCLUSIVE, measured=measured, kind=kind)
-            return verdict.excused_by(CATCH_UP.used(self.bad_rounds, seconds=self.seconds))
+            excuse = CATCH_UP.used(self.bad_rounds, reads="the final reads", seconds=self.seconds)
+            return verdict.excused_by(excuse)
         evidence = list(verdict.evidence)
         if self.relapses:
             evidence.append("some repeated reads were good, but a bad one followed each time")
@@ -102,6 +103,16 @@ class Convergence:
     def begin_afresh(self) -> None:
         """Give the next check the whole time, because the plan has changed the system."""
         self._waits.clear()
+        self.final_reads.probe_lags.clear()
+
+    def with_probe_lag(self, verdict: Verdict) -> Verdict:
+        """Add the excuse to a pass whose final reads began only after missing data had appeared."""
+        if any(each.name == CATCH_UP.name for each in verdict.excuses):
+            return verdict
+        lags = self.final_reads.probe_lags
+        rounds, seconds = sum(each.rounds for each in lags), sum(each.seconds for each in lags)
+        reads = "the probes before the final reads"
+        return verdict.excused_by(CATCH_UP.used(rounds, reads=reads, seconds=seconds))
 
     async def converged(self, check: Callable[[], Verdict]) -> Verdict:
         """Return the verdict of a check, and repeat the final reads for as long as they fail it."""

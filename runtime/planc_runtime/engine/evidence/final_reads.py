@@ -24,6 +24,7 @@ from planc_runtime.engine.evidence.key_reader import (
     SILENCE_TIMEOUT,
     Arguments,
     KeyReader,
+    Lag,
     Probe,
     RetryTime,
     keyed_read,
@@ -69,6 +70,8 @@ class FinalReads:
     absent_keys: AbsentKeys
     reserved_keys: ReservedKeys
     faults: ActiveFaults
+    probe_lags: list[Lag] = field(default_factory=list)
+    """What the probes have waited out since the plan last changed the system."""
     _retry_times: dict[float, RetryTime] = field(default_factory=dict)
     """One for all reads after each load or fault."""
 
@@ -147,7 +150,12 @@ class FinalReads:
             self.phases.add_vain_wait(cluster, began)
         else:
             self.phases.vain_waits.pop(cluster, None)
+        self._record_lag(probe)
         return probe
+
+    def _record_lag(self, probe: Probe) -> None:
+        if probe.lag is not None:
+            self.probe_lags.append(probe.lag)
 
     async def read_finals_of_calls(self, *, each_node: bool) -> None:
         """In a scenario without a load, read every key that calls changed into its history."""
@@ -347,7 +355,7 @@ class FinalReads:
                     )
                     if unproven:
                         probed.add(reader.client)
-                        await reader.probe(SILENCE_TIMEOUT)
+                        self._record_lag(await reader.probe(SILENCE_TIMEOUT))
                         await reader.read([(write.key,)], retry_for=0.0)
             self._add_to_main_history(history)
             found += [history] if last else []

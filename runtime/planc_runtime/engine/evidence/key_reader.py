@@ -51,12 +51,26 @@ class RetryTime:
     left: float = RECOVERY_TIMEOUT
 
 
+class Lag(NamedTuple):
+    """A wait in which a probe's reads were answered without its acknowledged write."""
+
+    rounds: int
+    seconds: float
+
+
+class _Miss(NamedTuple):
+    at: float
+    written: object
+    found: object
+
+
 class Probe(NamedTuple):
     read_back: bool = True
     error: str = ""
     """The reason why the cluster does not serve. Empty if it does."""
     node: str | None = None
     """The node that answered last."""
+    lag: Lag | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -172,7 +186,7 @@ class KeyReader:
             return Probe()
         now, absences = self.world.now, self.absent_keys
         deadline, number, error, node = now() + retry_for, 0, "", None
-        connection = self._session()
+        connection, misses = self._session(), list[_Miss]()
         try:
             while now() < deadline:
                 number += 1
@@ -181,11 +195,14 @@ class KeyReader:
                 pair = (PROBE_KEY, value) if write.meaning.in_order else (value, PROBE_KEY)
                 asked, reply = write, await connection.invoke(write.name, pair, Added.PROBE_WRITE)
                 if reply.succeeded:
-                    asked = read
+                    asked, is_acknowledged = read, reply.outcome is Outcome.OK
                     reply = await connection.invoke(read.name, (PROBE_KEY,), Added.PROBE_READ)
                     reply = absences.interpreted(self.client, read.name, reply)
                     if reply.outcome is Outcome.OK and canonical(reply.value) == canonical(value):
-                        return Probe(node=reply.node)
+                        return Probe(node=reply.node, lag=_lag(misses, value, now()))
+                    is_answer = reply.outcome is Outcome.OK or reply.reply_class in KEY_MISSING
+                    if is_acknowledged and is_answer:
+                        misses.append(_Miss(now(), value, reply.value))
                 is_repeat, node = bool(error) and reply.node == node, reply.node
                 ending = f"`{asked.name}` ended with {reply.error or 'a refusal'}"
                 error = "" if reply.succeeded else f"within {retry_for:g} s: {ending}"
@@ -276,6 +293,13 @@ class KeyReader:
         reply = await connection.invoke(read.name, args)
         absent = is_not_found(self.client, read.name, reply)
         return self.absent_keys.interpreted(self.client, read.name, reply), absent
+
+
+def _lag(misses: Sequence[_Miss], read_back: object, now: float) -> Lag | None:
+    """Return the lag of a probe, unless the store may only have converted values of one type."""
+    if any(each.found is None or type(each.written) is type(read_back) for each in misses):
+        return Lag(len(misses), now - misses[0].at)
+    return None
 
 
 def _as_reply_to_read(reply: Reply) -> Reply:

@@ -89,6 +89,8 @@ class HistoryChecks:
             verdict = await checks._check_property(wanted, window)
             verdict = verdict.excused_by(AVOIDED_NODE.used(left_out))
         verdict = await self.unless_refuted_by_probes(wanted, window, verdict)
+        if window is None and wanted.prop in NEED_FINAL_READS | NEED_FINAL_READS_OF_EACH_NODE:
+            verdict = self.convergence.with_probe_lag(verdict)
         if _may_be_leased(wanted):
             verdict = await self._review_leases(wanted, verdict, window)
         return verdict if wanted.holds else inverted(verdict, f"not {wanted.prop}")

@@ -11,7 +11,7 @@ from dataclasses import replace
 from planc_runtime.checkers.measures import counted, sampled
 from planc_runtime.engine.verdicts.overload_correction import Check, OverloadCorrection
 from planc_runtime.history.history import History
-from planc_runtime.history.http_not_found import with_absences
+from planc_runtime.history.http_not_found import name_statuses, with_absences
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Timeline, Window, WindowKind
@@ -21,6 +21,7 @@ from planc_vocabulary.excuses import (
     DECLINED_REQUEST,
     SETTLING,
     UNTIMED_REQUEST,
+    Excused,
     ExcuseRule,
 )
 from planc_vocabulary.measures import MEASURES_BY_LABEL
@@ -75,7 +76,14 @@ def with_excuses(
     if not covered or not needs(covered):
         return passed
     needed = [rule for rule in covered if len(covered) > 1 and needs([rule])] or list(covered)
-    return passed.excused_by(*(rule.used(len(covered[rule])) for rule in needed))
+    return passed.excused_by(*(_used(rule, covered[rule]) for rule in needed))
+
+
+def _used(rule: ExcuseRule, operations: Sequence[Operation]) -> Excused:
+    if rule is not ABSENT_KEY:
+        return rule.used(len(operations))
+    statuses = name_statuses(each.own.error for each in operations if each.own)
+    return rule.used(len(operations), statuses=statuses)
 
 
 class _Unexcused(OverloadCorrection):
