@@ -403,7 +403,7 @@ module.exports = grammar({
 
     meanings: $ => list($.meant),
 
-    meant: $ => seq($.name, optional($.name)),
+    meant: $ => seq($.name, optional($.name), optional(seq('=', $._expr))),
 
     _action: $ => choice(
       $.http_action,
@@ -730,6 +730,7 @@ module.exports = grammar({
       $.cases,
       $.cases_from,
       $.cluster,
+      $.mock,
       $.allow,
       $._block_item,
     ),

@@ -12,9 +12,11 @@ from planc.analysis.command_resolver import command
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.form_resolver import with_form
 from planc.analysis.hidden_field_checks import FieldScope
+from planc.analysis.http_methods import is_http_method
 from planc.analysis.implied_declarations import home_of
 from planc.analysis.member_access_resolver import HTTP_STATUS
 from planc.analysis.operator_type_rules import check_pattern
+from planc.analysis.parameter_defaults import arity_problem, with_defaults
 from planc.analysis.port_checks import check_published_port
 from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
@@ -154,6 +156,8 @@ class CallResolver:
         if reference is None or not isinstance(client, m.Client):
             return None
         self.check_operation(client, node.operation, len(node.arguments))
+        if operation := client.operation(node.operation.id):
+            arguments = with_defaults(arguments, len(operation.parameters), operation.defaults)
         if on is not None:
             self.check_client_port(client, self.resolver.names.services(on), node.client.span)
         return m.ClientCall(
@@ -222,13 +226,13 @@ class CallResolver:
                     [each.name for each in client.operations],
                 )
             return
-        wanted = len(operation.parameters)
-        if given is not None and given != wanted:
+        wanted, defaults = len(operation.parameters), len(operation.defaults)
+        if given is not None and (message := arity_problem(name.id, wanted, defaults, given)):
             listed = ", ".join(operation.parameters)
             self.problems.report(
                 "wrong-arity",
                 name.span,
-                f"`{name.id}` takes {wanted} argument{'s' * (wanted != 1)}, not {given}",
+                message,
                 help=f"write {client.name}.{name.id}({listed})",
             )
 
@@ -274,6 +278,8 @@ class CallResolver:
             return m.Constant(span=node.span, type="text", value=node.method)
         if scope.find(node.method) is not None:
             return self.resolver.names.name(n.Name(node.span, node.method), scope)
+        if is_http_method(node.method) and not scope.declares(node.method):
+            return m.Constant(span=node.span, type="text", value=node.method)
         self.problems.unknown(
             "unknown-method",
             node.span,

@@ -24,6 +24,7 @@ from planc.analysis.operation_checks import check_verbs_and_roles
 from planc.analysis.operation_role_inference import infer_semantics, shape, unique_parameters
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.outcome_override_checks import check_overrides
+from planc.analysis.parameter_defaults import check_constant, defaults_of
 from planc.analysis.protocols import module_for
 from planc.analysis.protocols.base import ParameterPositions, RequestContext
 from planc.analysis.scope import Local, Scope
@@ -258,10 +259,13 @@ class _ClientResolver:
             action = self.action(line, self.request_scope(scope, has_token=self.logs_in_once))
         self.check_stream_options(line)
         position, start = (line.resume.position, line.resume.start) if line.resume else (None, None)
+        defaults = defaults_of(self.resolver, line, self.scope)
+        check_constant(self.problems, defaults)
         return m.Operation(
             span=line.span,
             name=line.name.id,
             parameters=tuple(each.id for each in line.parameters),
+            defaults=defaults,
             action=action,
             dialogue=dialogue(self.body, self.protocol, line, scope),
             only_when=self.when(line.only_when, response_scope),

@@ -12,6 +12,7 @@ from planc.analysis.hidden_field_checks import FieldScope
 from planc.analysis.known_bug_resolver import with_mark
 from planc.analysis.loop_resolver import loop_values
 from planc.analysis.operator_type_rules import condition
+from planc.analysis.parameter_defaults import arity_problem, defaults_of, with_defaults
 from planc.analysis.scope import Local, Means, Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
@@ -136,6 +137,10 @@ def _check_update(client: SettingsBlock, name: n.Name, scope: Scope) -> None:
 def _call(flow: _Flow, node: n.FlowCall, scope: Scope) -> m.FlowCall:
     client, resolver = flow.client, flow.client.resolver
     arguments = tuple(resolver.analyse(each, scope) for each in node.arguments)
+    for line in client.every(n.Operation):
+        if line.name.id == node.operation.id:
+            defaults = defaults_of(resolver, line, scope)
+            arguments = with_defaults(arguments, len(line.parameters), defaults)
     fields: tuple[str, ...] = ()
     accepts: AcceptedErrors = "none"
     if node.name is not None:
@@ -231,11 +236,13 @@ def _check_operation(flow: _Flow, node: n.FlowCall, *, needs_value: bool) -> Non
     elif isinstance(line.action, n.Flow):
         message = f"`{name.id}` is a flow, and a flow cannot call a flow"
         report("bad-flow", name.span, message, help=f"write the steps of `{name.id}` here")
-    elif (wanted := len(line.parameters)) != len(node.arguments):
+    elif problem := arity_problem(
+        name.id, len(line.parameters), len(line.defaults), len(node.arguments)
+    ):
         report(
             "wrong-arity",
             name.span,
-            f"`{name.id}` takes {wanted} argument{'s' * (wanted != 1)}, not {len(node.arguments)}",
+            problem,
             help=f"write {name.id}({', '.join(each.id for each in line.parameters)})",
         )
     elif node.name and needs_value and line.returns is None:

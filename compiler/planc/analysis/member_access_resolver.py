@@ -6,6 +6,7 @@ from itertools import chain
 
 from planc import model as m
 from planc.analysis.builtin_function_resolver import check_status
+from planc.analysis.mock_request_fields import check_request_field
 from planc.analysis.name_hints import write_instead
 from planc.analysis.name_resolution import is_another_node, name_span, resolve_qualified
 from planc.analysis.resolver_base import ResolverBase
@@ -91,6 +92,7 @@ def _resolve_field(resolver: ResolverBase, node: n.Attribute, owner: m.Expressio
     span, name = node.span, node.name
     if owner.type == "cluster" and isinstance(owner, m.Reference):
         return _resolve_cluster_member(resolver, node, owner)
+    check_request_field(resolver.problems, node, owner)
     if owner.type == "nodes":
         _check_field_exists(resolver, node, "node", NODE_FIELDS)
         if name == "status" and (services := resolver.names.services(owner)):

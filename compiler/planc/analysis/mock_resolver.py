@@ -9,6 +9,7 @@ from planc import model as m
 from planc.analysis.call_resolver import CallResolver
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.hidden_field_checks import FieldScope
+from planc.analysis.http_methods import is_http_method
 from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.symbol_tables import Symbol
@@ -49,6 +50,23 @@ def mock(resolver: ExpressionResolver, symbol: Symbol) -> m.Mock:
         routes=routes,
         fallback=_forwarding(resolver, fallback, scope) if fallback else None,
     )
+
+
+def own_mock(resolver: ExpressionResolver, symbol: Symbol) -> m.Mock:
+    """Resolve a scenario's mock. It keeps the port of the plan's mock that it replaces."""
+    file, name = symbol.file, symbol.name
+    if (other := file.find(name)) is not None and other.kind != "mock":
+        message = f"`{name}` is already the name of a {other.kind}"
+        help = "rename the mock; it can replace only a mock of the plan"
+        resolver.problems.report(
+            "duplicate-name", symbol.span, message, first=other.span, help=help
+        )
+    resolved = mock(resolver, symbol)
+    for label in (name, *(f"{alias}.{name}" for alias in file.aliases)):
+        original = file.exactly(label, "mock")
+        if original and isinstance(replaced := original.model, m.Mock):
+            return resolved.changed(port=resolved.port or replaced.port)
+    return resolved
 
 
 def _check_reachable(resolver: ExpressionResolver, routes: tuple[m.MockRoute, ...]) -> None:
@@ -113,7 +131,7 @@ def _forwarding(
 
 
 def _route(resolver: ExpressionResolver, line: n.MockRoute, scope: Scope) -> m.MockRoute:
-    if line.method not in HTTP_METHODS:
+    if not is_http_method(line.method):
         resolver.problems.unknown(
             "unknown-method",
             line.span,

@@ -27,7 +27,7 @@ from planc_vocabulary.measures import MEASURES
 _FAULT_MEASURES = ("recovery",)
 _FAULT_WINDOWS = ("during faults", "before faults", "after heal")
 _NEEDS_CLIENT = "planc does not see the requests of a `command`; use a workload with a `client`"
-_SETTINGS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster)
+_SETTINGS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster, n.Mock)
 
 
 def check_scenario(
@@ -87,7 +87,6 @@ class _ScenarioChecker:
         registry = self.resolver.names.registry
         own_clusters = with_dependents(self.scenario.own_clusters, clusters, registry)
         own = {each.name for each in own_clusters}
-        mocks = [each.key for each in self.all_dependencies(clusters) if isinstance(each, m.Mock)]
         injections = [each for each in self.items if isinstance(each, m.FaultInjection)]
         self.check_capabilities(injections)
         self.check_fault_ports(injections, clusters)
@@ -97,9 +96,15 @@ class _ScenarioChecker:
         return self.scenario.changed(
             clusters=tuple(each.key for each in clusters if each.name not in own),
             own_clusters=own_clusters,
-            mocks=tuple(mocks),
+            mocks=self.mocks(clusters),
             capabilities=tuple(sorted({name for each in injections for name in each.capabilities})),
         )
+
+    def mocks(self, clusters: list[m.Cluster]) -> tuple[str, ...]:
+        """Return the mocks to start. Nodes find a mock by name, so the scenario's own replace."""
+        own = {each.name: each.key for each in self.scenario.own_mocks}
+        needed = (each for each in self.all_dependencies(clusters) if isinstance(each, m.Mock))
+        return (*(each.key for each in needed if each.name not in own), *own.values())
 
     def all_dependencies(self, clusters: list[m.Cluster]) -> list[m.Declaration]:
         keys = [*m.references(self.scenario), *(each.key for each in clusters)]

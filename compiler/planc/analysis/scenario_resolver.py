@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
+from functools import partial
 
 from planc import model as m
 from planc.analysis import constant_folding
@@ -12,6 +13,7 @@ from planc.analysis.cluster_resolver import cluster
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.implied_declarations import check_own_clusters
 from planc.analysis.known_bug_resolver import reason_of
+from planc.analysis.mock_resolver import own_mock
 from planc.analysis.scenario_body_resolver import scenario_body, titled_parts
 from planc.analysis.scenario_checks import check_scenario
 from planc.analysis.scenario_dependencies import bare_nodes, mentioned_clusters
@@ -25,7 +27,7 @@ from planc.vocabulary.backends.plugins import plugin_backends
 from planc.vocabulary.keywords import SEVERITIES
 from planc_vocabulary.simulator_versions import CURRENT, FIRST, VERSIONS
 
-_SETTINGS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster)
+_SETTINGS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster, n.Mock)
 
 
 def scenario(
@@ -45,8 +47,24 @@ class _ScenarioResolver:
         self.position = position
         self.body = SettingsBlock(resolver, "the scenario", node.body)
         self.plan_symbols = file
-        self.file = self.with_own_clusters(file)
+        self.file = self.with_own_clusters(self.with_own_mocks(file))
         self.scope = Scope(self.file, incomplete=self.body.broken)
+
+    def with_own_mocks(self, file: FileSymbols) -> FileSymbols:
+        """Return the file's symbols, with the scenario's own mocks taking precedence."""
+        lines = self.body.every(n.Mock)
+        if not lines:
+            return file
+        own = replace(file, symbols=dict(file.symbols))
+        self.body.unique(
+            [line.name for line in (*self.body.every(n.Cluster), *lines)], "the scenario declares"
+        )
+        for line in lines:
+            key, analyse = f"{self.position}/{line.name.id}", partial(own_mock, self.resolver)
+            symbol = Symbol(line.name.id, line, file, self.problems, analyse, label=key)
+            own.symbols[line.name.id] = symbol
+            self.resolver.names.registry[symbol.key] = symbol
+        return own
 
     def with_own_clusters(self, file: FileSymbols) -> FileSymbols:
         """Return the file's symbols, with the scenario's own clusters taking precedence."""
@@ -78,6 +96,7 @@ class _ScenarioResolver:
     def model(self) -> m.Scenario:
         loops, cases = self.loops(), self.cases()
         own = [each.model for each in self.own_symbols()]
+        mocks = [self.file.symbols[each.name.id].model for each in self.body.every(n.Mock)]
         self.scope.nodes = self.node_names()
         steps = tuple(line for line in self.node.body if not isinstance(line, _SETTINGS))
         resolved = m.Scenario(
@@ -100,6 +119,7 @@ class _ScenarioResolver:
             mortal=self.body.has_flag("mortal"),
             allows=resolve_suppressions(self.resolver, self.body.every(n.Allow)),
             own_clusters=tuple(each for each in own if isinstance(each, m.Cluster)),
+            own_mocks=tuple(each for each in mocks if isinstance(each, m.Mock)),
             parts=titled_parts(self.body),
             body=scenario_body(self.body, steps, self.scope),
         )
@@ -116,7 +136,7 @@ class _ScenarioResolver:
         return reason_of(self.resolver, node) if isinstance(node, n.Text) else ""
 
     def node_names(self) -> dict[str, list[str]]:
-        """Return the nodes of the clusters that the scenario mentions, by their bare names."""
+        """Return the nodes of the clusters that the scenario mentions or declares."""
         own = {each.name: each.key for each in self.own_symbols()}
         names = self.resolver.names
         keys = [
@@ -124,7 +144,9 @@ class _ScenarioResolver:
             for key in mentioned_clusters(self.node, self.file)
             if own.get(names.short(key), key) == key
         ]
-        return bare_nodes(keys, self.file, names.registry)
+        declared = bare_nodes(own.values(), self.file, names.registry).items()
+        free = {name: owners for name, owners in declared if self.file.is_free_for_node(name)}
+        return free | bare_nodes(keys, self.file, names.registry)
 
     # --- the table ------------------------------------------------------------------------------
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 from planc import model as m
 from planc.analysis.call_resolver import CallResolver
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.parameter_defaults import check_generated
 from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.symbol_tables import Symbol
@@ -85,6 +86,7 @@ class _StateMachineResolver:
     def check_event(self, client: m.Client, event: n.Name) -> None:
         """Check that an event's operation takes at most one parameter, the node's name."""
         operation = client.operation(event.id)
+        check_generated(self.problems, operation, event.span)
         total = len(operation.parameters) if operation else 0
         if total > 1:
             self.problems.report(

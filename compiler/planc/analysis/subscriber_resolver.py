@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.analysis.call_resolver import CallResolver
+from planc.analysis.parameter_defaults import check_generated
 from planc.analysis.protocols import grpc
 from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
@@ -43,6 +44,7 @@ def _line(
     if target := on or cluster:
         calls.check_client_port(client, resolver.names.services(target), line.span)
     name, operation = line.operation.id, client.operation(line.operation.id)
+    check_generated(body.problems, operation, line.operation.span)
     if operation is not None and not _can_stream(client, operation):
         help = "subscribe to an operation over sse, a `LISTEN` over websocket, or a gRPC stream"
         body.problems.report(

@@ -11,6 +11,7 @@ from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.generator_source_resolver import resolve_value_source
 from planc.analysis.implied_declarations import is_port_ambiguous
 from planc.analysis.operation_checks import check_workload_settings
+from planc.analysis.parameter_defaults import check_generated
 from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.subscriber_resolver import check_writes, is_listening, subscribers
@@ -123,6 +124,9 @@ class _WorkloadResolver:
         if isinstance(client, m.Client) and not self.body.broken:
             names = {name for name, _ in mix} or {each.name for each in client.operations}
             used_operations = [each for each in client.operations if each.name in names]
+            place = self.body.only(n.Mix) or self.node.name
+            for operation in used_operations:
+                check_generated(self.problems, operation, place.span)
             lines = [each.span if each else None for each in (keys, values)]
             if values is not None and values.described is not None:
                 self.check_generated_values_used(used_operations, values)

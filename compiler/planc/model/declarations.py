@@ -290,6 +290,8 @@ class Operation(Item):
     dialogue: tuple[DialogueStep, ...] = ()
     unique: tuple[str, ...] = ()
     """The parameters that never get the value that another operation had under the same name."""
+    defaults: tuple[Expression, ...] = ()
+    """The default values of the last parameters. Each call already has them as arguments."""
 
     @property
     def meaning(self) -> Meaning:

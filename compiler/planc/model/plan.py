@@ -6,7 +6,7 @@ import re
 from functools import lru_cache
 
 from planc.model.base import Item, Part
-from planc.model.declarations import AnyDeclaration, Cluster
+from planc.model.declarations import AnyDeclaration, Cluster, Mock
 from planc.model.expressions import Expression
 from planc.model.statements import Statement
 
@@ -95,6 +95,8 @@ class Scenario(Item):
     """Keys of the file-level clusters that it uses, in order of first use."""
     mocks: tuple[str, ...] = ()
     own_clusters: tuple[Cluster, ...] = ()
+    own_mocks: tuple[Mock, ...] = ()
+    """The mocks that it declares. They are also among `mocks` and the plan's declarations."""
     capabilities: tuple[str, ...] = ()
     """The capabilities that a backend must have, sorted."""
     parts: tuple[TitledPart, ...] = ()

@@ -948,6 +948,8 @@ class Operation(Node):
     unknown_when: Expr | None = None
     only_when: Expr | None = None
     resume: Resume | None = None
+    defaults: tuple[Expr, ...] = ()
+    """The default values of the last parameters."""
 
 
 class Rate(Node):

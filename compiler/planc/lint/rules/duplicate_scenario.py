@@ -65,6 +65,8 @@ def check(plan: Subject) -> Iterator[Finding]:
 
 
 def _comparison_key(scenario: m.Scenario) -> Any:
+    own: tuple[m.Cluster | m.Mock, ...]
     own = tuple(each.changed(key="", name="") for each in scenario.own_clusters)
+    own += tuple(each.changed(key="") for each in scenario.own_mocks)
     settings = (scenario.stress, scenario.only_on, tuple(name for name, _ in scenario.skip_on))
     return shape((scenario.loops, scenario.cases, own, scenario.clusters, settings, scenario.body))

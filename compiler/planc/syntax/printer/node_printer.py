@@ -221,7 +221,10 @@ class SyntaxPrinter:
         """Print an operation with the clauses that `planc init` generates."""
         names = [each.id for each in node.parameters]
         pairs = zip(node.roles, names, strict=True)
-        parameters = ", ".join(f"{role.id} {each}" if role else each for role, each in pairs)
+        declared = [f"{role.id} {each}" if role else each for role, each in pairs]
+        for position, default in enumerate(node.defaults, -len(node.defaults)):
+            declared[position] += f" = {self.text(default)}"
+        parameters = ", ".join(declared)
         if isinstance(request, n.GrpcCall):
             text = self._clauses({f"grpc {request.method.parts[0]}": request.message})
         else:

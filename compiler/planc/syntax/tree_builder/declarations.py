@@ -4,6 +4,7 @@ settings.
 
 from __future__ import annotations
 
+from itertools import pairwise
 from typing import Any
 
 from planc.source.span import Span
@@ -231,16 +232,25 @@ class Declarations(Statements):
         return n.ClientToken(span, self.client_token(span, children).call, once=True)
 
     def operation(self, span: Span, children: Children) -> n.Operation:
-        name, parameter_pairs, verb, action, *options = children
-        parameters = tuple(parameter for _, parameter in parameter_pairs)
-        roles = tuple(role for role, _ in parameter_pairs)
+        name, declared, verb, action, *options = children
+        parameters = tuple(parameter for _, parameter, _ in declared)
+        roles = tuple(role for role, _, _ in declared)
+        defaults = tuple(default for _, _, default in declared if default is not None)
+        for (_, _, earlier), (_, parameter, default) in pairwise(declared):
+            if earlier is not None and default is None:
+                message = f"`{parameter.id}` has no default, but follows a parameter with one"
+                help = "put the parameters with defaults last"
+                self.report("PLC0156", parameter.span, message, help=help)
         if isinstance(action, n.HttpCall):
             self.check_path(action.url, tuple(each.id for each in parameters))
-        return n.Operation(span, name, parameters, action, roles, verb, **self.options(options))
+        clauses = self.options(options)
+        return n.Operation(
+            span, name, parameters, action, roles, verb, defaults=defaults, **clauses
+        )
 
-    def meant(self, span: Span, children: Children) -> tuple[n.Name | None, n.Name]:
-        first, second = children
-        return (None, first) if second is None else (first, second)
+    def meant(self, span: Span, children: Children) -> tuple[n.Name | None, n.Name, n.Expr | None]:
+        first, second, default = children
+        return (None, first, default) if second is None else (first, second, default)
 
     def redis_command(self, span: Span, children: Children) -> n.RedisCommand:
         return n.RedisCommand(span, children[0].items)

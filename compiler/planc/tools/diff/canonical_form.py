@@ -42,6 +42,8 @@ _IGNORED = {
     "accepts",
     "is_checked",
 }
+_OMITTED_IF_EMPTY = {"defaults", "own_mocks"}
+"""A plan that does not use these keeps the digests that its `allow change-...` lines name."""
 _UNORDERED = {
     "env",
     "files",
@@ -108,7 +110,7 @@ class Canonicalizer:
             skipped.add("name")
         rows = []
         for name, value in part.__dict__.items():
-            if name in skipped:
+            if name in skipped or (name in _OMITTED_IF_EMPTY and not value):
                 continue
             block = name in _BLOCKS and type(value) is tuple
             form = self.block(value, env) if block else self.of(value, env)

@@ -167,12 +167,12 @@ class _DeclarationMatcher:
         self.numbers = count()
         self.canons = (Canonicalizer(old), Canonicalizer(new))
         self.own = [{key for plan in side.snapshot.plans.values() for located in plan.scenarios
-                     for key in (each.key for each in located.own_clusters)}
+                     for key in (each.key for each in (*located.own_clusters, *located.own_mocks))}
                     for side in (old, new)]  # fmt: skip
         self.left = _Unmatched(self.shared(old, 0), self.shared(new, 1))
 
     def shared(self, side: Revision, which: int) -> dict[str, m.AnyDeclaration]:
-        """Return the top-level declarations, without the clusters of single scenarios."""
+        """Return the top-level declarations, without those of single scenarios."""
         return {k: each for k, each in side.declarations.items() if k not in self.own[which]}
 
     def pairs(self) -> list[tuple[m.AnyDeclaration, m.AnyDeclaration]]:
@@ -341,7 +341,7 @@ class _ScenarioMatcher:
         )
 
     def own_clusters(self, old: m.Scenario, new: m.Scenario) -> None:
-        """Match the clusters of two scenarios by name, then by position."""
+        """Match the clusters of two scenarios by name, then by position, and their mocks."""
         before = {each.name: each for each in old.own_clusters}
         after = {each.name: each for each in new.own_clusters}
         names = [(each, each) for each in before if each in after]
@@ -354,7 +354,11 @@ class _ScenarioMatcher:
             number = next(self.numbers)
             self.old.ids[before[a].key] = self.new.ids[after[b].key] = number
             name_nodes(self.new, before[a], after[b])
+        mocks = {each.name: each.key for each in old.own_mocks}
+        for mock in new.own_mocks:
+            if mock.name in mocks:
+                self.old.ids[mocks[mock.name]] = self.new.ids[mock.key] = next(self.numbers)
         for side, rest in ((self.old, old), (self.new, new)):
-            for each in rest.own_clusters:
+            for each in (*rest.own_clusters, *rest.own_mocks):
                 if side.ids.get(each.key, -1) == -1:
                     side.ids[each.key] = next(self.numbers)

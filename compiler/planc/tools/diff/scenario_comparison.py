@@ -187,13 +187,15 @@ def format_restrictions(scenario: m.Scenario) -> str:
 
 
 def compare_own_clusters(differ: Differ, old: m.Scenario, new: m.Scenario, scope: Scope) -> None:
-    """Compare the clusters that two scenarios declare, as `entity_matching` has paired them."""
-    ids = {differ.old.identity(each.key): each for each in old.own_clusters}
-    for each in new.own_clusters:
+    """Compare the clusters and mocks of two scenarios, as `entity_matching` has paired them."""
+    before: tuple[m.Cluster | m.Mock, ...] = (*old.own_clusters, *old.own_mocks)
+    after: tuple[m.Cluster | m.Mock, ...] = (*new.own_clusters, *new.own_mocks)
+    ids = {differ.old.identity(each.key): each for each in before}
+    for each in after:
         previous = ids.pop(differ.new.identity(each.key), None)
         if previous is not None:
             declaration_comparison.compare(differ, previous, each, scope)
         else:
-            differ.add(DIFFERENT, "cluster", f"the cluster `{each.name}`", None, each)
+            differ.add(DIFFERENT, each.kind, f"the {each.kind} `{each.name}`", None, each)
     for each in ids.values():
-        differ.add(DIFFERENT, "cluster", f"the cluster `{each.name}`", each, None)
+        differ.add(DIFFERENT, each.kind, f"the {each.kind} `{each.name}`", each, None)

@@ -68,7 +68,7 @@ class _PlanDescriber(StatementDescriber):
                         "It must pass, except under the faults of a run with a duration. "
                         "It may run once more against a broken stub, where it must fail."
                     )
-                case m.Mock():
+                case m.Mock() if not any(each in e.own_mocks for e in self.plan.scenarios):
                     description.append(self.mock(each))
         return " ".join(description)
 
@@ -220,6 +220,10 @@ class _PlanDescriber(StatementDescriber):
                 description.append(self.cluster(own))
             else:
                 description += self.changed_parameters(own, own.original)
+        for mock in scenario.own_mocks:
+            routes = join_words([f"`{self.text(route)}`" for route in mock.routes])
+            description.append(self.mock(mock))
+            description += [f"In this scenario, it answers {routes}."] if routes else []
         if scenario.only_on:
             description.append(f"This runs only on {join_words(list(scenario.only_on))}.")
         if scenario.xfail:

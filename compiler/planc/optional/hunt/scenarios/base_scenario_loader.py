@@ -328,8 +328,8 @@ class _PlanLoader:
         always: list[n.Node] = [workload for each in runs for workload in each.workloads]
         retaining = list(retaining_steps(plan, scenario, names, always))
         selected[:0] = retaining
-        own_clusters = [each for each in node.body if isinstance(each, n.Cluster)]
-        roots = (*own_clusters, *(part for each in selected for part in retained_parts(each)))
+        own = [each for each in node.body if isinstance(each, n.Cluster | n.Mock)]
+        roots = (*own, *(part for each in selected for part in retained_parts(each)))
         declarations = self._needed_declarations(roots, plan)
         services = [*services_of(plan, clusters), *m.upgraded_services(plan, scenario)]
         workloads = list(workloads_of(plan, scenario))
@@ -356,7 +356,7 @@ class _PlanLoader:
             settings=tuple(
                 each
                 for each in node.body
-                if isinstance(each, n.Cluster)
+                if isinstance(each, n.Cluster | n.Mock)
                 or _has_keyword(each, "mortal", "stress", "only on", "skip on")
             ),
             covers=next(

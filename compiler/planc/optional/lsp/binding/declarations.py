@@ -216,6 +216,7 @@ class DeclarationBinder(StatementBinder):
 
     def operation(self, client: n.Name, node: n.Operation) -> None:
         self.member(client, "operation", node.name)
+        self.visit_all(node.defaults)
         self.open(node.span.end)
         for each in node.parameters:
             self.local(each, "parameter", node)
@@ -224,7 +225,7 @@ class DeclarationBinder(StatementBinder):
                 self.flow_step(client, step)
         else:
             self.visit_all(node.action)
-        self.visit_children(node, "name", "parameters", "action")
+        self.visit_children(node, "name", "parameters", "action", "defaults")
         self.close()
 
     def flow_step(self, client: n.Name, step: n.Node) -> None:
@@ -275,6 +276,8 @@ class DeclarationBinder(StatementBinder):
                     self.declared(name, "cluster")  # It only sets parameters of that cluster.
                 case n.Cluster(name=name):
                     self.local(name, "cluster", each, node.span.start)
+                case n.Mock(name=name):
+                    self.local(name, "mock", each, node.span.start)
         self.workloads = tuple(_workloads_in(node.body))
         self.visit(node.title)
         for line in with_clean_up_last(node.body):
@@ -282,6 +285,8 @@ class DeclarationBinder(StatementBinder):
                 self.visit_all(line.rows)
             elif isinstance(line, n.Cluster):
                 self.of_cluster(line)
+            elif isinstance(line, n.Mock):
+                self.visit_children(line, "name")
             else:
                 self.visit(line)
 

@@ -1,0 +1,70 @@
+"""The default values of an operation's parameters, which the compiler adds to each call."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis import constant_folding
+from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.scope import Scope
+from planc.source.span import Span
+from planc.syntax import nodes as n
+
+
+def defaults_of(
+    resolver: ExpressionResolver, line: n.Operation, scope: Scope
+) -> tuple[m.Expression, ...]:
+    """Resolve the defaults of an operation's last parameters. They see only the file's names."""
+    file_scope = Scope(scope.file)
+    return tuple(resolver.analyse(each, file_scope) for each in line.defaults)
+
+
+def check_constant(problems: DiagnosticSink, defaults: tuple[m.Expression, ...]) -> None:
+    """Report a default whose value could depend on the place of the call."""
+    for each in defaults:
+        if not _is_constant(each):
+            message = "a default must be known at compile time"
+            help = "remove the default, and pass this value in each call"
+            problems.report("not-constant", each.span, message, help=help)
+
+
+def _is_constant(value: m.Expression) -> bool:
+    if isinstance(value, m.ListOf):
+        return all(map(_is_constant, value.items))
+    if isinstance(value, m.RecordOf):
+        return all(_is_constant(each) for _, each in value.fields)
+    return constant_folding.known(value)
+
+
+def with_defaults(
+    arguments: tuple[m.Expression, ...], parameters: int, defaults: tuple[m.Expression, ...]
+) -> tuple[m.Expression, ...]:
+    """Add the arguments that a call leaves out, if all of them have a default."""
+    missing = parameters - len(arguments)
+    return (*arguments, *defaults[-missing:]) if 0 < missing <= len(defaults) else arguments
+
+
+def arity_problem(name: str, parameters: int, defaults: int, given: int) -> str | None:
+    """Return the message for a call with a wrong number of arguments."""
+    least = parameters - defaults
+    if least <= given <= parameters:
+        return None
+    wanted = f"{least} to {parameters}" if defaults else str(parameters)
+    return f"`{name}` takes {wanted} argument{'s' * (wanted != '1')}, not {given}"
+
+
+def check_generated(problems: DiagnosticSink, operation: m.Operation | None, span: Span) -> None:
+    """Report an operation with defaults in a place where planc makes up the arguments.
+
+    A made-up value would ignore the default, and a constant could leave a checker nothing to find.
+    """
+    if operation is None or not operation.defaults:
+        return
+    name = operation.name
+    problems.report(
+        "wrong-arity",
+        span,
+        f"planc makes up the arguments of `{name}` here, so it cannot have a default",
+        help="use a second operation with the value in its request, or a flow that calls "
+        f"`{name}`; a workload's `mix` can also leave it out",
+    )
