@@ -56,9 +56,9 @@ class _ScenarioResolver:
         if not lines:
             return file
         own = replace(file, symbols=dict(file.symbols))
-        self.body.unique(
-            [line.name for line in (*self.body.every(n.Cluster), *lines)], "the scenario declares"
-        )
+        clusters = {line.name.id: line.name for line in self.body.every(n.Cluster)}
+        names = [*clusters.values(), *(line.name for line in lines)]
+        self.body.unique(names, "the scenario declares")
         for line in lines:
             key, analyse = f"{self.position}/{line.name.id}", partial(own_mock, self.resolver)
             symbol = Symbol(line.name.id, line, file, self.problems, analyse, label=key)

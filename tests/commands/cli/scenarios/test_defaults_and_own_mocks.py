@@ -111,7 +111,7 @@ def test_any_method_in_capitals_is_sent(project):
 
 
 def test_the_nodes_of_a_scenarios_cluster_have_bare_names(project):
-    head = HEAD + "cluster other { nodes 1 of app as o; set provider = bank.url }\n"
+    head = HEAD + "cluster other { nodes 1 of app as o\nset provider = bank.url }\n"
     text = plan(
         "cluster spares {; nodes 1 of app as x; set provider = bank.url; }; expect x.running",
         head=head,
