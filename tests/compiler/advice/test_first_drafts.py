@@ -102,7 +102,6 @@ scenario: expect n1.metrics["a"] > 1 => `metric(n1, "NAME")`
 scenario: call show(1) => `call CLIENT.show(...)`
 workload: mix show("noisy") 100% => `noisy() flow {
 flow: expect call show(v) has v == 1 => use one of its fields
-scenario: mock billing { GET "/" -> 500 } => a route for each behaviour
 cluster: depends on billing => remove it
 client: headers {; A: "b"; } => `header Authorization
 """
