@@ -39,6 +39,35 @@ class ForeignKeyword:
     help: str
 
 
+@dataclass(frozen=True, slots=True)
+class Spelling:
+    """A phrase with only one meaning, which the parser reads as its standard form."""
+
+    pattern: re.Pattern[str]
+    standard: str
+    unless: re.Pattern[str] | None
+
+
+@cache
+def load_spellings() -> tuple[Spelling, ...]:
+    """Return the accepted spellings in the order in which they are applied."""
+    table = tomllib.loads(_read())
+
+    def compiled(pattern: str) -> re.Pattern[str]:
+        for name, part in table["part"].items():
+            pattern = pattern.replace(name, f"(?:{part})")
+        return re.compile(pattern.replace(" ", r"[ \t]++"))
+
+    return tuple(
+        Spelling(
+            compiled(row["written"]),
+            row["standard"],
+            compiled(row["unless"]) if "unless" in row else None,
+        )
+        for row in table["spelling"]
+    )
+
+
 @cache
 def load_foreign_keywords() -> tuple[ForeignKeyword, ...]:
     rows = tomllib.loads(_read())["keyword"]

@@ -89,7 +89,10 @@ class Project:
         if source is None:
             return None
         from planc.syntax.foreign_syntax_rewrites import block_kind_at, line_at, suggest_rewrite
+        from planc.syntax.other_spellings import is_only_respelled
 
+        if is_only_respelled(source, span):
+            return None  # The spelling is accepted, so it is not the cause of the error.
         return suggest_rewrite(line_at(source, span.start), block_kind_at(source, span.start))
 
     def load(self, path: str) -> SourceTree:

@@ -15,18 +15,46 @@ from planc.syntax.tree_builder.declarations import Declarations
 if TYPE_CHECKING:
     from planc.syntax.error_recovery import Recovery
     from planc.syntax.foreign_syntax_rewrites import Line
+    from planc.syntax.standard_text import StandardText
 
 MAX_ERRORS = 100
 """The number of syntax errors after which the parser stops reading a file."""
+
+
+class OtherSpellings(Exception):
+    """The file has lines such as `sleep 3s`, and must be read from its `standard` text."""
+
+    def __init__(self, standard: StandardText) -> None:
+        self.standard = standard
 
 
 def parse(source: SourceFile, lexer: Lexer | None = None) -> tuple[File, list[Diagnostic]]:
     """Parse a plan or a library. Invalid input never raises.
 
     Each part that cannot be parsed becomes a `Broken` node with at least one diagnostic. Pass a
-    `lexer` over the whole file to observe its tokens.
+    `lexer` over the whole file to observe its tokens, up to the first line in another spelling.
     """
-    found = [
+    try:
+        return parse_as_written(source, lexer)
+    except OtherSpellings as other:
+        standard = other.standard
+    found = _file_problems(source)
+    text, in_standard = standard.source, list[Diagnostic]()
+    tree = _Parse(text, in_standard, is_standard=True).file(Lexer(text, 0, len(text.text)))
+    return standard.as_written(tree), found + standard.as_written(in_standard)
+
+
+def parse_as_written(source: SourceFile, lexer: Lexer | None) -> tuple[File, list[Diagnostic]]:
+    """Parse like `parse`, but raise OtherSpellings if a line must be respelled first."""
+    found = _file_problems(source)
+    if any(problem.fatal for problem in source.problems):
+        return File(source.span(0, 0), None, ()), found
+    lexer = lexer or Lexer(source, 0, len(source.text))
+    return _Parse(source, found, is_standard=False).file(lexer), found
+
+
+def _file_problems(source: SourceFile) -> list[Diagnostic]:
+    return [
         Diagnostic(
             problem.code,
             problem.message,
@@ -36,15 +64,13 @@ def parse(source: SourceFile, lexer: Lexer | None = None) -> tuple[File, list[Di
         )
         for problem in source.problems
     ]
-    if any(problem.fatal for problem in source.problems):
-        return File(source.span(0, 0), None, ()), found
-    lexer = lexer or Lexer(source, 0, len(source.text))
-    return _Parse(source, found).file(lexer), found
 
 
 class _Parse:
-    def __init__(self, source: SourceFile, found: list[Diagnostic]) -> None:
+    def __init__(self, source: SourceFile, found: list[Diagnostic], *, is_standard: bool) -> None:
         self.source = source
+        self.is_standard = is_standard
+        """Whether the text is known to have no line that could be respelled."""
         self.found = found
         self.builder = TreeBuilder(source, found)
         self.recovery: Recovery | None = None
@@ -93,6 +119,8 @@ class _Parse:
                 lexer.unopened = unopened
 
     def on_error(self, parser: LalrParser, kind: str) -> str:
+        if not self.is_standard:
+            self.look_for_spellings(parser.lexer.start)
         self.errors += 1
         if self.errors > MAX_ERRORS:
             raise _TooManyErrors(parser.lexer.start)
@@ -113,6 +141,15 @@ class _Parse:
             self.found[:] = [each for each in self.found if each not in superseded]
         self.found.append(diagnostic)
         return following or self.resume(parser, kind)
+
+    def look_for_spellings(self, rejected: int) -> None:
+        """Raise OtherSpellings if it helps. Only a line that has one is worth a further parse."""
+        from planc.syntax.other_spellings import respell, standard_text
+
+        if respell(self.source, self.source.line_and_column(rejected)[0]):
+            if standard := standard_text(self.source):
+                raise OtherSpellings(standard)
+            self.is_standard = True
 
     def resume(self, parser: LalrParser, kind: str) -> str:
         if self.recovery is None:

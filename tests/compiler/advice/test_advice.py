@@ -130,7 +130,6 @@ def test_only_certain_fixes_are_applied(tmp_path: Path, monkeypatch: pytest.Monk
 @pytest.mark.parametrize(
     "guess",
     [
-        'expect no log line contains "[ERROR] disk"',
         "expect no errors in logs",
         "expect no stale reads",
         "expect all requests succeed",
@@ -202,7 +201,6 @@ def test_the_deadline_ends_the_advice_but_not_the_fixes(
     ("guess", "right"),
     [
         ("x = x + 1", "set x = x + 1"),
-        ("x += 2", "set x = x + 2"),
         ("x *= 2 + 3", "set x = x * (2 + 3)"),
         ("x++", "set x = x + 1"),
         ("while x < 3 { set x = 3 }", "repeat until not (x < 3) within 10s { set x = 3 }"),

@@ -51,14 +51,8 @@ scenario: expect any([n.running for n in nodes(web)]) => expect any(nodes(web).r
 scenario: expect len([x for x in found if x.id > 1]) == 1 => expect count(found.id > 1) == 1
 scenario: expect [x.id for x in found] == [1] => expect found.id == [1]
 scenario: expect length(found) == 1 => expect count(found) == 1
-scenario: expect found is empty => expect count(found) == 0
-scenario: expect found.name starts with "a" => expect found.name matches "^a"
-scenario: expect found.id between 1 and 3 => expect found.id in 1..3
 scenario: expect found.id == 1, "it is the first" => expect found.id == 1 # it is the first
 scenario: expect found.headers.Retry-After == "1" => expect found.headers["Retry-After"] == "1"
-scenario: expect call shop.show(1) succeeds => expect call shop.show(1)
-scenario: expect call shop.show(1) fails with 404 => expect call shop.show(1) has code == 404
-scenario: expect call shop.show(1) == 3 => expect call shop.show(1) has value == 3
 scenario: expect call shop.show(1) has body.id == 1 => expect call shop.show(1) has json.id == 1
 scenario: expect call shop.show(1) fails on n1 => expect call shop.show(1) on n1 fails
 scenario: expect not call shop.show(1) => expect call shop.show(1) fails

@@ -19,7 +19,9 @@ from planc.syntax.error_recovery import Recovery
 from planc.syntax.lalr import LalrParser
 from planc.syntax.lexer import TooDeep
 from planc.syntax.nodes import Broken, Comment, Header, Node
+from planc.syntax.other_spellings import standard_text
 from planc.syntax.parser import MAX_ERRORS, TreeBuilder
+from planc.syntax.standard_text import StandardText
 from planc.syntax.string_scanner import DECLARATION_START, scan_string
 from planc.syntax.token_recorder import RecordingLexer, Token
 from planc.tools.format import ChunkLayout
@@ -40,6 +42,10 @@ class Chunk:
         self.is_valid = True
         """False if the chunk has syntax errors."""
         self.items: tuple[Node, ...] = tuple(self._parse())
+        self._standard: Chunk | None = None
+        """The chunk in its standard form, if it has lines in other spellings."""
+        if not self.is_valid and (standard := standard_text(self.source)):
+            self._read_as(standard)
         self.header = next((item for item in self.items if isinstance(item, Header)), None)
 
     def _parse(self) -> list[Node]:
@@ -58,9 +64,24 @@ class Chunk:
         self.is_valid = not (found or recovery.errors or self.broken)
         return items
 
+    def _read_as(self, standard: StandardText) -> None:
+        chunk = self._standard = Chunk(standard.source.text)
+        self.is_valid = chunk.is_valid
+        self.items = standard.as_written(chunk.items)
+        self.comments = standard.as_written(chunk.comments)
+        self.broken = standard.as_written(chunk.broken)
+        written: dict[int, Token] = {}
+        for token in chunk.tokens:
+            start, end = standard.written_range(token.start, token.end)
+            if self.text[start:end] == token.text:
+                written[start] = token._replace(start=start, end=end)
+        self.tokens = [written[start] for start in sorted(written)]
+
     @cached_property
     def layout(self) -> ChunkLayout:
         """The formatted layout, excluding what depends on neighbouring chunks."""
+        if self._standard:
+            return self._standard.layout
         return ChunkLayout(self.text, self.tokens, self.items, self.comments)
 
     @cached_property

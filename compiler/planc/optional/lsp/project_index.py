@@ -368,13 +368,17 @@ class Project:
     def sites(self, resolved: ResolvedSymbol) -> Iterator[Site]:
         """Yield every occurrence of a symbol in the project."""
         for document in self.documents_in_scope(resolved):
+            seen: set[int] = set()  # The tree of `x += 1` has its one `x` twice.
             for positioned, occurrence in document.occurrences():
                 same = occurrence.name == resolved.name
                 if (
                     same
                     and self.resolve_symbol(document, positioned, occurrence.target) == resolved
                 ):
-                    yield Site(document, positioned, occurrence)
+                    site = Site(document, positioned, occurrence)
+                    if site.start not in seen:
+                        seen.add(site.start)
+                        yield site
 
     def documents_in_scope(self, resolved: ResolvedSymbol) -> list[Document]:
         if not resolved.path:

@@ -10,7 +10,7 @@ from __future__ import annotations
 from planc.diagnostics.diagnostic import Diagnostic
 from planc.source.file import SourceFile
 from planc.source.load import from_text
-from planc.syntax.parser import parse
+from planc.syntax.parser import OtherSpellings, parse, parse_as_written
 from planc.syntax.token_recorder import RecordingLexer
 from planc.tools.format.per_declaration_formatter import ChunkLayout, join_chunks
 
@@ -28,7 +28,12 @@ class NotFormatted(ValueError):
 def format_file(source: SourceFile) -> str:
     """Return the formatted text of a plan. Raise NotFormatted if it has syntax errors."""
     lexer = RecordingLexer(source, 0, len(source.text))
-    tree, errors = parse(source, lexer)
+    try:
+        tree, errors = parse_as_written(source, lexer)
+    except OtherSpellings as other:
+        if errors := parse(source)[1]:
+            raise NotFormatted(errors) from None
+        return format_file(other.standard.source)
     if errors:
         raise NotFormatted(errors)
     items = tuple(filter(None, (tree.header, *tree.declarations)))
