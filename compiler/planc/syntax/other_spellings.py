@@ -112,8 +112,11 @@ def _code_of(text: str) -> str:
         start = found.start()
         if found[0] == "#":
             return text[:start]
-        position = scan_string(text, start, len(text)).end
-        text = text[:start] + '"'.ljust(position - start - 1, "~") + '"' + text[position:]
+        string = scan_string(text, start, len(text))
+        if not string.closed:
+            return ""  # No spelling can make this line valid.
+        position = string.end
+        text = f'{text[:start]}"{"~" * (position - start - 2)}"{text[position:]}'
     return text
 
 

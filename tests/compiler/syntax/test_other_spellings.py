@@ -131,6 +131,7 @@ def test_the_tree_and_the_formatted_text_are_those_of_the_standard_form():
         'expect r.text starts with "a" + "b"',
         "set x -= 1 + 2",
         "kill n1 now",
+        'sleep 1s "',
     ],
 )
 def test_a_line_that_needs_a_guess_stays_an_error(line):
