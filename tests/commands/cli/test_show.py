@@ -30,7 +30,7 @@ def test_one_scenario_is_drawn(project: Path, planc: Planc) -> None:
         (["show", "--format", "png"], "there is no format `png`"),
         (["show", "plans/smal.plan"], "did you mean `plans/small.plan`?"),
         (["explain", "plans/smal.plan"], "did you mean `plans/small.plan`?"),
-        (["explain", "PLC01001"], "there is no diagnostic"),
+        (["explain", "PLC01001"], "the manual has nothing about `PLC01001`"),
     ],
 )
 def test_invalid_arguments_are_reported(
