@@ -57,8 +57,14 @@ def availability(part: Part, stat: str) -> Measurement:
     errors = error_rate(part, stat)
     if errors.value is None:
         return errors
+    total = len(part.operations)
+
+    def others(share: float) -> float:
+        # In floating point, 1 - 0.07 is less than 0.93, which would fail `>= 93%`.
+        return (total - round(share * total)) / total
+
     low, high = errors.interval
-    return replace(errors, value=1 - errors.value, within=Bounds(1 - high, 1 - low))
+    return replace(errors, value=others(errors.value), within=Bounds(others(high), others(low)))
 
 
 @per_part("error rate", worst=1.0, sample_filter=_as_seen_inside)

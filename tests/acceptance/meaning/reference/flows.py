@@ -54,6 +54,9 @@ class Flows:
             runs = [run for run in self.loads.runs if any(e.workload == name for e in run.requests)]
             if len(runs) > 1:
                 raise Unspecified
+            later_faults = (e for e in self.loads.faults if e.start >= runs[0].end)
+            if any(each.node.process.defects for each in later_faults):
+                raise Unspecified  # planc's probes of the recovery may meet the defect.
             for step in walk(self.loads.workload(name).operation.action):
                 line = step.span.line
                 if isinstance(step, n.FlowExpect | n.FlowExpectCall):

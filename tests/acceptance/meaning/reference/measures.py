@@ -110,6 +110,8 @@ class Measures:
             return any(_overlaps(request, each.start, each.end) for each in faults)
         if window.kind == "outside faults":
             near = [e for e in faults if _overlaps(request, e.start, e.end + AFTERMATH)]
+            # Steps take no time here, so a fault before the run may begin and end at its start.
+            near += [each for each in faults if each.end == request.sent]
             if near and not any(each in run.faults for each in near):
                 raise Unspecified  # The time between two runs is unknown.
             return not near

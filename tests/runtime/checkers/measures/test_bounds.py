@@ -267,3 +267,11 @@ def test_a_request_that_was_served_after_its_window_is_reported_as_such() -> Non
     found = measured("availability", load((4, 7), mode="blocks"), (3.001, 6.001), window=DURING)
     assert "served only after the window" in found.note
     assert "served across the window's edge" in found.note
+
+
+def test_an_availability_at_its_limit_is_exactly_that_limit() -> None:
+    for served in range(1, 100):
+        errors = [None] * served + ["500"] * (100 - served)
+        operations = [request("read", i / 20, i / 20 + LATENCY, e) for i, e in enumerate(errors)]
+
+        assert measured("availability", operations).interval == Bounds.exactly(served / 100)
