@@ -174,6 +174,7 @@ class _Sentence:
         self.budget = budget
         self.fields = 0
         self.level = 0
+        self.has_default = False
         self.grammar = grammar()
 
     def rule(self, name: str) -> str:
@@ -187,10 +188,14 @@ class _Sentence:
     def _derived(self, name: str) -> str:
         expansions = self.grammar.rules[name]
         self.budget -= 1
-        if self.budget <= 0 or self.level > _DEEPEST:
+        if name == "meant" and self.has_default:
+            # The parameters with defaults come last.
+            expansions = [each for each in expansions if "EQUAL" in each[1]]
+        elif self.budget <= 0 or self.level > _DEEPEST:
             depth = self.grammar.depths[name]
             expansions = [each for each in expansions if self.grammar.depth(each[1]) == depth]
         method, symbols = self.draw(st.sampled_from(expansions))
+        self.has_default |= name == "meant" and "EQUAL" in symbols
         if method == "cases":
             return self._cases()
         options = [each for each in symbols if each.endswith("_option")]
