@@ -37,10 +37,10 @@ def nestings_in(case: Case) -> set[tuple[type, type]]:
 
 @pytest.fixture(scope="module")
 def sample() -> list[Case]:
-    """The first 400 plans, and a later one for each rare nesting that they lack."""
-    chosen = [numbered_case(SEED, number) for number in range(400)]
+    """The first 600 plans, and a later one for each rare nesting that they lack."""
+    chosen = [numbered_case(SEED, number) for number in range(600)]
     missing = NESTINGS.difference(*map(nestings_in, chosen))
-    for number in range(400, 5000):
+    for number in range(600, 5000):
         if not missing:
             break
         case = numbered_case(SEED, number)
