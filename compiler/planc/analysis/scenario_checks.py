@@ -27,7 +27,8 @@ from planc_vocabulary.measures import MEASURES
 _FAULT_MEASURES = ("recovery",)
 _FAULT_WINDOWS = ("during faults", "before faults", "after heal")
 _NEEDS_CLIENT = "planc does not see the requests of a `command`; use a workload with a `client`"
-_SETTINGS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster, n.Mock)
+NOT_STEPS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster, n.Mock)
+"""The lines of a scenario that declare or configure something, and do not run."""
 
 
 def check_scenario(
@@ -66,7 +67,7 @@ class _ScenarioChecker:
         return [each for each in self.needed if isinstance(each, m.FaultDeclaration)]
 
     def check(self) -> m.Scenario:
-        steps = [part for part in self.node.body if not isinstance(part, _SETTINGS)]
+        steps = [part for part in self.node.body if not isinstance(part, NOT_STEPS)]
         if all(isinstance(each, n.AfterScenario) for each in steps):
             self.problems.report(
                 "empty-scenario", self.node.title.span, "the scenario has no steps"

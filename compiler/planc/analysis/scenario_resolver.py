@@ -15,7 +15,7 @@ from planc.analysis.implied_declarations import check_own_clusters
 from planc.analysis.known_bug_resolver import reason_of
 from planc.analysis.mock_resolver import own_mock
 from planc.analysis.scenario_body_resolver import scenario_body, titled_parts
-from planc.analysis.scenario_checks import check_scenario
+from planc.analysis.scenario_checks import NOT_STEPS, check_scenario
 from planc.analysis.scenario_dependencies import bare_nodes, mentioned_clusters
 from planc.analysis.scope import Local, Means, Scope
 from planc.analysis.settings_reader import SettingsBlock
@@ -26,8 +26,6 @@ from planc.vocabulary import BACKENDS
 from planc.vocabulary.backends.plugins import plugin_backends
 from planc.vocabulary.keywords import SEVERITIES
 from planc_vocabulary.simulator_versions import CURRENT, FIRST, VERSIONS
-
-_SETTINGS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster, n.Mock)
 
 
 def scenario(
@@ -98,7 +96,7 @@ class _ScenarioResolver:
         own = [each.model for each in self.own_symbols()]
         mocks = [self.file.symbols[each.name.id].model for each in self.body.every(n.Mock)]
         self.scope.nodes = self.node_names()
-        steps = tuple(line for line in self.node.body if not isinstance(line, _SETTINGS))
+        steps = tuple(line for line in self.node.body if not isinstance(line, NOT_STEPS))
         resolved = m.Scenario(
             span=self.node.span,
             title=self.title(),
