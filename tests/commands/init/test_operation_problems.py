@@ -45,7 +45,7 @@ def written(facts: StackFacts, monkeypatch: pytest.MonkeyPatch) -> StackPlan:
     return project.plan
 
 
-@pytest.mark.parametrize("method", ["M-SEARCH", "FROBNICATE"])
+@pytest.mark.parametrize("method", ["M-SEARCH", "GTE"])
 def test_a_load_that_does_not_compile_is_refused(
     method: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
