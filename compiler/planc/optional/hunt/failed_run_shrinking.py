@@ -137,7 +137,7 @@ class _FailedRun:
             result = self._run(trial, None)
             alike = (each for each in result.violations if symptom_of(each, base) in symptoms)
             if violations := tuple(alike):
-                return trial, replace(result, violations=violations)
+                return trial, replace(result, violations=violations, kept=self.folder)
         if summary.params:
             raise _NotShrunkError(f"it did not fail again in {plural(len(cases), 'case')}")
         return trials[0], replace(first, kept=self.folder)

@@ -24,7 +24,7 @@ from planc_vocabulary.result_kinds import ResultKind
 
 Run = Callable[[Trial, PlanFile | None], TrialResult]
 """See `TrialExecutor.run`."""
-_FEW_REPLAYS, _MAX_REPLAYS = 3, 10
+_FEW_REPLAYS, MAX_REPLAYS = 3, 10
 """A few replays are enough for a finding that fails in each. Otherwise, more measure its rate."""
 FLAKY = "it failed only once, so the tests may be flaky"
 NOT_REPLAYED = "It failed once, and has not been replayed."
@@ -220,7 +220,7 @@ class Confirmation(ABC):
         if not self._is_thorough:
             return _FEW_REPLAYS if self._is_first and not any(outcomes) else 1
         if self._confirmer.is_requested or not all(outcomes):
-            return _MAX_REPLAYS
+            return MAX_REPLAYS
         return self.exact_replays if self._confirmer.deterministic else _FEW_REPLAYS
 
     def _describe_replays(self) -> Iterator[str]:
