@@ -84,4 +84,21 @@ class Databases(Protocol):
     async def has_lock_wait(self) -> bool:
         """Return whether a statement waits for a lock."""
 
+    async def lock_waits(self) -> int:
+        """Return how many statements wait for a lock."""
+
+    async def lock_rows(self, table: str, rows: Sequence[Row]) -> bool:
+        """Lock some of the present rows until `unlock_rows`, and return whether that is possible.
+
+        It is only in an SQL server that planc has created. Raises DatabaseError.
+        """
+
+    async def unlock_rows(self) -> None: ...
+
+    async def await_purge(self) -> None:
+        """Wait until no index has an entry for a row that a restore has deleted.
+
+        InnoDB locks such an entry instead of its gap, which hides a deadlock of two insertions.
+        """
+
     async def close(self) -> None: ...

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager, suppress
@@ -53,6 +54,10 @@ _TRIGGERS = """select trigger_name, definer from information_schema.triggers
 where event_object_schema = database() and event_object_table = %s order by action_order"""
 _LOCK_WAITS = """select 1 from information_schema.processlist
 where state = 'User lock' or state like 'Waiting for % lock'"""
+_PURGE_TIMEOUT = 2
+_AWAIT_PURGE = f"""/*M!100507 set statement max_statement_time = {_PURGE_TIMEOUT}
+for set global innodb_max_purge_lag_wait = 0 */"""
+"""It changes no setting, and returns once InnoDB has removed all deleted rows. MySQL skips it."""
 _BINARY = (
     "binary",
     "blob",
@@ -96,6 +101,7 @@ class MysqlDatabase(ServerDatabase):
         self._digests: dict[Table, str] = {}
         self._creations: str | None = None
         self._creation_times: list[Any] = []
+        self._can_purge = True
         self._connection = connect(self._server, self._login, self.name)
         self._fetch(_SETTINGS)
         # At the level `serializable`, a read would lock the application's rows.
@@ -189,12 +195,16 @@ class MysqlDatabase(ServerDatabase):
                 verify()
             self._fetch("commit")
 
-    def _delete(self, table: Table, handle: Handle, record: Record) -> None:
+    def _one_row(self, table: Table, handle: Handle, record: Record) -> str:
+        """Return the end of a statement about one row. The key spares a scan, and its locks."""
         conditions = [f"{self._digests[table]} = '{handle}'"]
         for column, cell in zip(table.columns, record, strict=True):
             if column.name in table.key and column.type != "bit":
                 conditions.append(f"{_quoted(column.name)} = {self._constants([cell])}")
-        self._fetch(f"delete from {_quoted(table.name)} where {' and '.join(conditions)} limit 1")
+        return f"from {_quoted(table.name)} where {' and '.join(conditions)} limit 1"
+
+    def _delete(self, table: Table, handle: Handle, record: Record) -> None:
+        self._fetch(f"delete {self._one_row(table, handle, record)}")
         if not self._connection.affected_rows():
             raise DatabaseError(f"another transaction has changed {table.name} meanwhile")
 
@@ -230,8 +240,27 @@ class MysqlDatabase(ServerDatabase):
         self._fetch(_SETTINGS)
 
     def _has_lock_wait(self) -> bool:
+        return bool(self._lock_waits())
+
+    def _lock_waits(self) -> int:
         rows = self._fetch("show global status like 'Innodb_row_lock_current_waits'")
-        return any(int(count) for _, count in rows) or bool(self._fetch(_LOCK_WAITS))
+        return sum(int(count) for _, count in rows) + len(self._fetch(_LOCK_WAITS))
+
+    def _lock(self, table: Table, rows: Sequence[tuple[Handle, Record]]) -> bool:
+        self._fetch("start transaction")
+        for handle, record in rows:
+            self._fetch(f"select 1 {self._one_row(table, handle, record)} for update")
+        return bool(rows)
+
+    def _await_purge(self) -> None:
+        if self._can_purge:
+            began = time.monotonic()
+            try:
+                self._fetch(_AWAIT_PURGE)
+            except pymysql.Error:
+                self._can_purge = False  # The login may lack the privilege SUPER.
+            # An open snapshot of the service keeps the rows, and would cost each trial that time.
+            self._can_purge &= time.monotonic() - began < _PURGE_TIMEOUT
 
     def _constants(self, cells: Iterable[str | bytes | None]) -> str:
         escape = self._connection.escape

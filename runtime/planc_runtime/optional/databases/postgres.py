@@ -218,7 +218,15 @@ class PostgresDatabase(ServerDatabase):
         return [quoted(each) for each in table.written if table.key and (each,) not in fixed]
 
     def _has_lock_wait(self) -> bool:
-        return bool(self._fetch("select 1 from pg_locks where not granted limit 1"))
+        return bool(self._lock_waits())
+
+    def _lock_waits(self) -> int:
+        return len(self._fetch("select distinct pid from pg_locks where not granted"))
+
+    def _lock(self, table: Table, rows: Sequence[tuple[Handle, Record]]) -> bool:
+        # A stronger lock would stop the service too early, at the check of a foreign key.
+        wanted = f"{self._sources[table]} t where {_among([handle for handle, _ in rows])}"
+        return bool(self._fetch("begin", _SETTINGS, f"select 1 from {wanted} for no key update"))
 
     def _constant(self, value: object) -> str:
         return Literal(value).as_string(self._connection)

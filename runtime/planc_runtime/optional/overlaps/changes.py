@@ -157,6 +157,14 @@ def names_of_new_rows(before: Contents, after: Contents) -> RowNames:
     return names
 
 
+def rows_named(
+    names: Collection[str], table: str, contents: Contents, fresh: RowNames | None
+) -> list[Row]:
+    """Return the rows of a table that places call by some names."""
+    rows = _by_key(contents.get(table, _EMPTY)).items()
+    return [row for key, row in rows if (fresh or {}).get((table, key), key) in names]
+
+
 def _serial_number(row: Row, key: Sequence[str]) -> list[int]:
     return [row[each] for each in key if isinstance(row[each], int)]
 

@@ -6,6 +6,8 @@ import asyncio
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from dataclasses import dataclass, field
+from functools import partial
 from typing import Any
 
 from planc_runtime.engine.startup.mock_server import MockServer
@@ -15,6 +17,13 @@ _SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
 _IDEMPOTENT_METHODS = ("PUT", "DELETE")
 _KEY = "idempoten"
 """The stem that `Idempotency-Key`, `X-Idempotence-Key` and `idempotency_key` have in common."""
+
+
+@dataclass(slots=True)
+class RequestHold:
+    reached: asyncio.Event = field(default_factory=asyncio.Event)
+    is_lost: bool = False
+    """If it is set before the hold ends, the mock neither keeps nor answers the request."""
 
 
 class MockEffects:
@@ -44,19 +53,25 @@ class MockEffects:
         return restore
 
     @contextmanager
-    def holding_next(self) -> Iterator[asyncio.Event]:
-        """Delay the answer to the next effect until the end. The event is set when it comes."""
-        reached, released = asyncio.Event(), asyncio.Event()
+    def holding(self, route: Place | None = None, number: int = 1) -> Iterator[RequestHold]:
+        """Delay the answer to one effect until the end: the next, or a later one at a route."""
+        hold, released, seen = RequestHold(), asyncio.Event(), 0
 
-        async def hold(request: Mapping[str, Any]) -> None:
-            if request["method"] not in _SAFE_METHODS and not reached.is_set():
-                reached.set()
+        async def before_answer(mock: MockServer, request: Mapping[str, Any]) -> None:
+            nonlocal seen
+            if request["method"] in _SAFE_METHODS or route not in (None, _route(mock, request)):
+                return
+            if (seen := seen + 1) == number:
+                hold.reached.set()
                 await released.wait()
+                if hold.is_lost:
+                    mock.requests[:] = [each for each in mock.requests if each is not request]
+                    raise ConnectionAbortedError
 
         for mock in self._before_block:
-            mock.before_answer = hold
+            mock.before_answer = partial(before_answer, mock)
         try:
-            yield reached
+            yield hold
         finally:
             released.set()
             for mock in self._before_block:
@@ -65,12 +80,16 @@ class MockEffects:
     def count(self) -> Counter[Place]:
         """Count the effects by route. A request that its receiver may repeat safely counts once."""
         effects = {
-            (Place(Aspect.SENT, mock.name, column=mock.route_of(request)), _identity(request))
+            (_route(mock, request), _identity(request))
             for mock in self._before_block
             for request in mock.requests
             if request["method"] not in _SAFE_METHODS and not mock.has_refused(request)
         }
         return Counter(place for place, _ in effects if place not in self.periodic)
+
+
+def _route(mock: MockServer, request: Mapping[str, Any]) -> Place:
+    return Place(Aspect.SENT, mock.name, column=mock.route_of(request))
 
 
 def _identity(request: Mapping[str, Any]) -> Hashable:

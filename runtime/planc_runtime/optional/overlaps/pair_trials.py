@@ -280,7 +280,8 @@ class Pair:
             sent = effects.count()
             calls[second] = self._send(stage, second)
             if trial.holds_request:
-                await self._await_request(second_hold.enter_context(effects.holding_next()), second)
+                request = second_hold.enter_context(effects.holding())
+                await self._await_request(request.reached, second)
                 order += [(second, each) for each in watch.statements[len(order) :]]
                 await hold.release()
                 await self._await_end_or_lock(calls[first], first)
