@@ -161,7 +161,7 @@ class Lifecycle:
     async def _drive(self, parameters: Mapping[str, Any]) -> None:
         """Execute the scenario body, and cancel it when its timeout expires."""
         self.recorder.emit("scenario", phase="drive")
-        self.config.show_phase(Phase.CHECK)
+        self.config.show_phase(Phase.STEP)
         # Without nodes there is no default timeout, because a simulation detects deadlocks.
         is_limited = self.config.declaration.timeout is not None or self.topology.nodes()
         seconds = self.time_limit.seconds if is_limited else None

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_samples import ErrorSamples
+from planc_runtime.engine import stopwatch
 from planc_runtime.engine.options import Options
 from planc_runtime.plan.entities import Service
 from planc_runtime.plan.excerpts import redacted
@@ -22,6 +23,7 @@ from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.sourcemap import PlanLine, locate, plan_text, project_root
 from planc_runtime.results.progress_messages import Phase
+from planc_runtime.results.time_use import TimeUse
 from planc_vocabulary.additions import Added
 from planc_vocabulary.hunt_faults import IN_ROUNDS
 from planc_vocabulary.scenario_facts import Feature
@@ -167,9 +169,15 @@ class ScenarioConfig:
 
     def show_phase(self, phase: Phase, text: str = "") -> None:
         """Report progress. This is no event of the scenario, because it describes real time."""
+        stopwatch.announce(phase)
         if (listener := self.options.progress) is not None:
             run = self.run if self.run is Run.STRESS else ""
             listener({"kind": "phase", "phase": phase, "text": text, "run": run})
+
+    def show_end(self, use: TimeUse | None) -> None:
+        if (listener := self.options.progress) is not None:
+            spent = {each.phase: each.seconds for each in use.phases} if use else None
+            listener({"kind": "phase", "phase": Phase.ENDED, "text": "", "run": "", "spent": spent})
 
     def announce(self, text: str) -> None:
         """Print a line at once, such as the start of a build."""

@@ -34,6 +34,7 @@ from planc_runtime.engine.startup.launch_settings import build_programs
 from planc_runtime.engine.startup.private_env_files import private_values
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.version_switches import is_at_least
+from planc_runtime.engine.stopwatch import Stopwatch
 from planc_runtime.engine.summary.early_endings import Excluded, is_scenario_error, record_error
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.engine.wiring import assemble
@@ -79,7 +80,7 @@ def run_once(
         copy_plan(declaration.plan, folder)
     LEDGER.write(Entry.OPENED, [folder.absolute()])
     coverage = _coverage_of(declaration, options, folder)
-    began = time.perf_counter()
+    began, stopwatch, is_real = time.perf_counter(), Stopwatch(), False
     try:
         check_backend_allowed(declaration, options.backend)
         if HUNT_ADVISORY in declaration.tags and not options.ignore_xfail:
@@ -98,6 +99,8 @@ def run_once(
             _add_private_files(config)  # A build may have written one.
         began = time.perf_counter()
         config.show_phase(Phase.START)
+        stopwatch.announce(Phase.START)
+        is_real = not traits_of(options.backend).simulated
         allow_many_descriptors()
         fault_kinds = frozenset(fault_kinds_in(declaration.body)) | _kinds_at_points(options)
         fault_kinds |= options.prepared_faults
@@ -112,6 +115,7 @@ def run_once(
         config = _with_redacted_progress(config)
         measured = coverage and coverage.running(summary)
         with (
+            stopwatch.running() if is_real else nullcontext(),
             measured or nullcontext(),
             exposing_files_folder(folder),
             _pinned_drivers(options.backend),
@@ -125,6 +129,7 @@ def run_once(
     finally:
         config.builds.release()
         summary.wall = time.perf_counter() - began
+        summary.time_use = stopwatch.time_use() if is_real else None
         with writing(folder):
             summary.write(folder)
         if summary.verdict is ScenarioVerdict.PASSED:
@@ -136,7 +141,7 @@ def run_once(
             with writing(folder):
                 coverage.store()
     remember_broken_load(config, parameters, summary, notes)
-    config.show_phase(Phase.ENDED)
+    config.show_end(summary.time_use)
     if not redactor:
         return FinishedRun(summary, notes)
     # The joint summary quotes these errors, and is written after the folder has been redacted.

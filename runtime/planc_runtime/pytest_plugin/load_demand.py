@@ -23,6 +23,7 @@ _CAPACITY = 0.9
 _CROWDED_CAPACITY = 0.6
 """The same share if there are more loads than cores. Their bursts then queue for a CPU long before
 the host is full, and the repetition of a starved run costs more than its overlap has saved."""
+_UNSTEADY = (Phase.BUILD, Phase.START, Phase.STOP, Phase.ENDED)
 _STAGGER, _CORES_PER_READING = 30.0, 2
 """A check that reads every key fills two cores, with its client and the service, and has a bound to
 meet. Scenarios of one plan tend to be equally long, so those with such checks start apart."""
@@ -69,7 +70,7 @@ class LoadDemand:
         """Attribute the CPU time since the last call to the loads, unless a cluster is changing."""
         last, now = self._last, self._read()
         loads = Counter(each.plan for each in running if each.phase == Phase.LOAD)
-        is_steady = all(each.phase in (Phase.LOAD, Phase.CHECK) for each in running)
+        is_steady = all(each.phase not in _UNSTEADY for each in running)
         was_steady, self._was_steady, self._last = self._was_steady, is_steady, now
         elapsed = now.time - last.time
         if not (is_steady and was_steady and elapsed):

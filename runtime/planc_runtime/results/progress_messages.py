@@ -32,8 +32,24 @@ class Phase(StrEnum):
     BUILD = "building"
     START = "starting"
     LOAD = "load"
-    CHECK = "waits and checks"
-    """Every statement outside of a load, and the checks that follow the last one."""
+    STEP = "steps"
+    """The statements outside of a load that have no phase of their own."""
+    WAIT = "waits of the plan"
+    READ = "final reads"
+    CHECK = "checks"
+    TRIALS = "trials"
+    """The time of an `explore together` that none of the following phases has."""
+    CALLS = "calls"
+    """A request is in flight, or held."""
+    TABLES = "reading tables"
+    RESTORE = "restoring tables"
+    WORKERS = "waiting for workers to start"
+    WATCH = "watching for jobs and timers"
+    """planc does not know whether anything will come."""
+    JOBS = "waiting for jobs"
+    REPAIRS = "waiting for repairs"
+    INCIDENTS = "incidents"
+    STACKS = "waiting for other stacks"
     STOP = "stopping"
     ENDED = "ended"
     """The run is over, but the scenario may have another."""
@@ -66,6 +82,8 @@ class ScenarioAdvanced:
     t: float = 0.0
     run: str = ""
     """The kind of the run that enters the phase, such as "stress"."""
+    spent: Mapping[str, float] | None = None
+    """The seconds of each phase of a real run that has ended. Brief phases are not announced."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -252,7 +270,8 @@ def of_event(node_id: str, event: Mapping[str, Any]) -> ProgressLine | None:
             text, measured = _beginning(event["text"]), _beginning(event["measured"])
             return CheckFailed(node_id, event["line"], text, measured)
         case "phase":
-            return ScenarioAdvanced(node_id, event["phase"], event["text"], run=event["run"])
+            phase, text, spent = event["phase"], event["text"], event.get("spent")
+            return ScenarioAdvanced(node_id, phase, text, run=event["run"], spent=spent)
         case "step":
             return ScenarioAdvanced(node_id, text=event["text"], t=event["t"])
         case "fault" if event["phase"] == "start":

@@ -23,6 +23,7 @@ from planc_runtime.results.excuse_lines import excuse_lines
 from planc_runtime.results.fault_caveats import cut_replies, shortfalls, spared_code
 from planc_runtime.results.json_record import Record, find_record, read_record, write_record
 from planc_runtime.results.story import Story
+from planc_runtime.results.time_use import TimeUse
 from planc_vocabulary.additions import Added, describe_added
 from planc_vocabulary.excuses import Excused
 from planc_vocabulary.format_versions import SUMMARY
@@ -331,6 +332,8 @@ class ScenarioSummary(Record):
     duration: float = 0.0
     """Seconds on the controller's clock, which is simulated on sim."""
     wall: float = 0.0
+    time_use: TimeUse | None = None
+    """That of the run whose files are in this folder. A simulation has none."""
     owner: str = ""
     severity: str = "medium"
     tags: list[str] = Field(default_factory=list)

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced
+
+_WITHOUT_STATEMENTS = (Phase.BUILD, Phase.START, Phase.LOAD, Phase.STOP)
 
 
 class _Activity(NamedTuple):
@@ -33,14 +35,16 @@ class TimeAccount:
     busy: float = 0.0
     """The seconds in which at least one run executed."""
     _current: dict[str, _Activity] = field(default_factory=dict)
+    _booked: dict[str, defaultdict[str, float]] = field(default_factory=dict)
+    """The seconds of the announced phases of each run that has not ended."""
     _busy_since: float = 0.0
 
     def advance(self, message: ScenarioAdvanced, now: float) -> None:
         if message.phase == Phase.ENDED:
-            self.end(message.id, now)
+            self.end(message.id, now, message.spent)
             return
         if previous := self._current.get(message.id):
-            self._book(previous, now)
+            self._book(message.id, previous, now)
             phase = message.phase or previous.phase
         elif phase := message.phase:
             self.runs += 1
@@ -50,10 +54,14 @@ class TimeAccount:
         self._current[message.id] = _Activity(phase, message.text, now)
         self.peak = max(self.peak, len(self._current))
 
-    def end(self, scenario: str, now: float) -> None:
+    def end(self, scenario: str, now: float, spent: Mapping[str, float] | None = None) -> None:
+        """The run's own account, `spent`, is finer than that of its messages."""
         if (previous := self._current.pop(scenario, None)) is None:
             return
-        self._book(previous, now)
+        self._book(scenario, previous, now)
+        booked = self._booked.pop(scenario)
+        for phase, seconds in (spent or booked).items():
+            self.phases[phase] += seconds
         if not self._current:
             self.busy += now - self._busy_since
 
@@ -62,9 +70,9 @@ class TimeAccount:
         for scenario in list(self._current):
             self.end(scenario, now)
 
-    def _book(self, activity: _Activity, now: float) -> None:
-        self.phases[activity.phase] += now - activity.since
-        if activity.phase == Phase.CHECK and activity.text:
+    def _book(self, scenario: str, activity: _Activity, now: float) -> None:
+        self._booked.setdefault(scenario, _seconds())[activity.phase] += now - activity.since
+        if activity.phase not in _WITHOUT_STATEMENTS and activity.text:
             self.statements[activity.text] += now - activity.since
 
     @classmethod

@@ -21,6 +21,7 @@ from planc_runtime.engine.loads.key_reservation_policy import (
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.version_switches import is_at_least
+from planc_runtime.engine.stopwatch import spends
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.history.operation_kinds import OFF_ROUTE, PROBE_KEY, is_probe, verb_of
@@ -221,6 +222,7 @@ class KeyReader:
             await connection.close()
         return Probe(False, error, node)
 
+    @spends(Phase.READ)
     async def read(
         self,
         keys: Sequence[Arguments],

@@ -110,8 +110,16 @@ class Recorder:
         self.emit("step", line=str(self._config.line(location)), text=text)
 
     def show_phase(self, phase: Phase, statement: SourceLocation | None = None) -> None:
-        if not self.quiet and self._config.options.progress is not None:
-            self._config.show_phase(phase, self._config.line(statement).text.strip())
+        if not self.quiet:
+            is_shown = self._config.options.progress is not None
+            text = self._config.line(statement).text.strip() if is_shown else ""
+            self._config.show_phase(phase, text)
+
+    @contextmanager
+    def in_phase(self, phase: Phase, statement: SourceLocation | None) -> Iterator[None]:
+        self.show_phase(phase, statement)
+        yield
+        self.show_phase(Phase.STEP)
 
     @property
     def counts_failures(self) -> bool:

@@ -228,15 +228,16 @@ class Interpreter:
         return declared
 
     async def wait(self, seconds: Any) -> None:
-        self._recorder.show_phase(Phase.CHECK, caller_location())
-        await self._steps.wait(seconds)
+        with self._recorder.in_phase(Phase.WAIT, caller_location()):
+            await self._steps.wait(seconds)
 
     def mark(self, name: Any) -> None:
         self._steps.mark(name)
 
     async def wait_until(self, condition: Any, within: Any) -> None:
         self._recorder.emit_step(caller_location(), f"wait until {describe(condition)}")
-        await self._steps.wait_until(condition, within)
+        with self._recorder.in_phase(Phase.WAIT, caller_location()):
+            await self._steps.wait_until(condition, within)
 
     def let(self, name: str, value: Any) -> Expr:
         """Bind a name to the current value: `let old = leader(store)` keeps referring to that
@@ -297,12 +298,12 @@ class Interpreter:
     # --- expectations --------------------------------------------------------------------------
 
     async def eventually(self, condition: Any, within: Any, *, xfail: str = "") -> None:
-        self._recorder.show_phase(Phase.CHECK, caller_location())
-        await self._steps.eventually(marked(caller_location(), xfail), condition, within)
+        with self._recorder.in_phase(Phase.CHECK, caller_location()):
+            await self._steps.eventually(marked(caller_location(), xfail), condition, within)
 
     async def stays(self, condition: Any, seconds: Any, *, xfail: str = "") -> None:
-        self._recorder.show_phase(Phase.CHECK, caller_location())
-        await self._steps.stays(marked(caller_location(), xfail), condition, seconds)
+        with self._recorder.in_phase(Phase.CHECK, caller_location()):
+            await self._steps.stays(marked(caller_location(), xfail), condition, seconds)
 
     def always(self, condition: Any, *, xfail: str = "") -> Awaitable[None]:
         return self._flow.watch(condition, True, marked(caller_location(), xfail))
@@ -316,8 +317,8 @@ class Interpreter:
     async def expect(
         self, expectation: Any, window: Window | None = None, *, xfail: str = ""
     ) -> None:
-        self._recorder.show_phase(Phase.CHECK, caller_location())
-        await self._steps.expect(marked(caller_location(), xfail), expectation, window)
+        with self._recorder.in_phase(Phase.CHECK, caller_location()):
+            await self._steps.expect(marked(caller_location(), xfail), expectation, window)
 
     async def explore(self, machine: StateMachine, steps: Any, *, xfail: str = "") -> None:
         location = marked(caller_location(), xfail)
@@ -332,10 +333,10 @@ class Interpreter:
 
     async def explore_together(self, *entries: BlockEntry, seconds: float | None = None) -> None:
         block = ExploreTogether.of(entries, seconds, caller_location())
-        self._recorder.show_phase(Phase.CHECK, block.location)
         self._steps.properties.close()
         await self._steps.starting.wait_for_all()
-        await self._overlaps(block, self._definitions)
+        with self._recorder.in_phase(Phase.TRIALS, block.location):
+            await self._overlaps(block, self._definitions)
 
     async def play(
         self,

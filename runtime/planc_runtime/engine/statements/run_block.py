@@ -384,7 +384,7 @@ class BlockRunner:
             self.faults.listeners.remove(early_checks.note_fault)
             early_checks.revise_passes()
             self.phases.blocks.append(record)
-            self.recorder.show_phase(Phase.CHECK)
+            self.recorder.show_phase(Phase.STEP)
             self.oplog.history.merge(self.oplog.unmerged)
             self.oplog.unmerged.clear()
             self.oplog.forked.clear()

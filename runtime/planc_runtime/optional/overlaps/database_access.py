@@ -11,6 +11,7 @@ from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_runtime.clients.sql import connect_arguments
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.nodes.topology import OBSERVER
+from planc_runtime.engine.stopwatch import spends
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import HOST, CanExec
 from planc_runtime.interfaces.targets import SharesData
@@ -32,6 +33,7 @@ from planc_runtime.optional.databases.scenario_databases import (
 from planc_runtime.optional.databases.tables import unpacked
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.library_loader import declared
+from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.products import product_named
 from planc_vocabulary.sql_errors import Dialect, dialect_of
 
@@ -129,6 +131,7 @@ class _WorkerDatabases:
     async def discover(self) -> bool:
         return bool(await self.ask("discover"))
 
+    @spends(Phase.TABLES)
     async def read(self) -> Contents:
         known = len(self._rows)
         reading: Reading = await self.ask("read", known)
@@ -143,6 +146,7 @@ class _WorkerDatabases:
         self._contents = contents
         return contents
 
+    @spends(Phase.RESTORE)
     async def restore(self, contents: Contents) -> None:
         states = (each for table in contents.values() for each in table.stored.items())
         await self.ask("restore", dict(states))

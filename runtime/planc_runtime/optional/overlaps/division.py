@@ -8,9 +8,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import nullcontext
 from typing import NamedTuple, Protocol
 
+from planc_runtime.engine.stopwatch import spending
 from planc_runtime.optional.overlaps.trials import Alarm, Priority, Round
+from planc_runtime.results.progress_messages import Phase
 
 
 class Batch(NamedTuple):
@@ -93,7 +96,8 @@ class Division:
                 for stack in self._stacks:
                     if stack not in running and (batch := self._take(stack)):
                         running[stack] = batch, asyncio.create_task(stack.run(batch))
-                await self._await_change([task for _, task in running.values()])
+                with nullcontext() if self._stacks[0] in running else spending(Phase.STACKS):
+                    await self._await_change([task for _, task in running.values()])
                 for stack in [stack for stack, (_, task) in running.items() if task.done()]:
                     self._collect(stack, *running.pop(stack))
         finally:

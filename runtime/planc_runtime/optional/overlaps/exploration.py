@@ -9,6 +9,7 @@ from math import inf
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.stack_pool import StackPool
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.stopwatch import spending, spends
 from planc_runtime.errors import StepFailed
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.optional.databases.contents import DatabaseError
@@ -32,7 +33,8 @@ async def explore(
     seconds = next((each for each in limits if each is not None), None)
     workers = WorkerStart(search.services.topology, search.runner.observer)
     if seconds != 0 and search.services.workers:
-        await workers.wait(search.services.workers, session.quiet)
+        with spending(Phase.WORKERS):
+            await workers.wait(search.services.workers, session.quiet)
     began = now()
     missed_jobs = MissedJobs(session.job_finder, session.send_again)
     conclusion = Conclusion(config, recorder, block, search, workers, missed_jobs)
@@ -65,6 +67,7 @@ async def explore(
             await first_stack.run()
         elif is_usable and seconds:
             await search.run_for(began + session.job_finder.seconds, seconds)
+        recorder.show_phase(Phase.TRIALS, block.location)
         await workers.review(session.entries.values())
         if is_usable and seconds != 0 and not search.has_new_finding():
             await _find_missed_jobs(search, workers, missed_jobs)
@@ -92,6 +95,7 @@ async def _explore_on_further_stack(conclusion: Conclusion, pool: StackPool | No
     recorder.notes.explorations.append((began, search.runner.observer.now()))
 
 
+@spends(Phase.WATCH)
 async def _find_missed_jobs(search: Search, workers: WorkerStart, missed_jobs: MissedJobs) -> None:
     session = search.runner.session
     entries = session.entries.values()
@@ -116,4 +120,4 @@ async def _check_run_in_order(runner: Runner) -> None:
 def _show_progress(config: ScenarioConfig, subject: Subject, trial: Trial) -> None:
     calls = " with ".join(entry.call.name for entry in subject.entries)
     incident = f" under `{trial.incident.describe()}`" if trial.incident else ""
-    config.show_phase(Phase.CHECK, f"the trials of {calls}{incident}")
+    config.show_phase(Phase.INCIDENTS if incident else Phase.TRIALS, f"{calls}{incident}")

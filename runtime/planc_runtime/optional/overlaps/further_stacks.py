@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from planc_runtime.engine.stack_pool import StackPool, required_stacks
+from planc_runtime.engine.stopwatch import spends
 from planc_runtime.optional.overlaps.conclusion import Conclusion, Observations
 from planc_runtime.optional.overlaps.division import Batch, BatchResult, Division, StackLost
 from planc_runtime.optional.overlaps.fixed_set import FixedSet, OwnStack
@@ -25,6 +26,7 @@ from planc_runtime.optional.overlaps.session import RestoreFailed
 from planc_runtime.optional.overlaps.stack_link import StackLink
 from planc_runtime.optional.overlaps.trials import Tally
 from planc_runtime.plan.location import SourceLocation
+from planc_runtime.results.progress_messages import Phase
 
 _POLL = 0.05
 
@@ -135,6 +137,7 @@ class FirstStack:
                 return
         writer.close()
 
+    @spends(Phase.STACKS)
     async def _await_required_stacks(self) -> None:
         if (pool := self._pool) is None or self._server is None:
             return
@@ -152,6 +155,7 @@ class FirstStack:
         # A harm that the repetition has not shown again leaves a doubt.
         self._search.tally.unconfirmed += self._division.discarded_alarms
 
+    @spends(Phase.STACKS)
     async def _settle_account(self, stack: _FurtherStack, pool: StackPool) -> None:
         account = None
         with suppress(StackLost):

@@ -33,7 +33,7 @@ def two_scenarios():
         (3, ScenarioAdvanced("a", Phase.LOAD)),
         (4, ScenarioAdvanced("b", Phase.START)),
         (5, ScenarioAdvanced("a", text="crash db")),
-        (6, ScenarioAdvanced("b", Phase.CHECK, "wait 8s")),
+        (6, ScenarioAdvanced("b", Phase.WAIT, "wait 8s")),
         (13, ScenarioAdvanced("a", Phase.STOP)),
         (14, ScenarioAdvanced("a", Phase.ENDED)),
         (14, ScenarioResult("b")),
@@ -45,9 +45,17 @@ def two_scenarios():
 
 def test_the_time_of_concurrent_runs_is_summed_by_phase():
     assert describe_time(two_scenarios().time, 20) == (
-        "26 s in 3 runs, up to 2 at once (load 13 s, waits and checks 8 s, starting 4 s, "
+        "26 s in 3 runs, up to 2 at once (load 13 s, waits of the plan 8 s, starting 4 s, "
         "stopping 1 s); 4 s outside of them; longest wait, 8 s: wait 8s"
     )
+
+
+def test_the_account_of_a_real_run_replaces_that_of_its_messages():
+    progress = progress_of(
+        (0, ScenarioAdvanced("a", Phase.TRIALS)),
+        (9, ScenarioAdvanced("a", Phase.ENDED, spent={Phase.CALLS: 3, Phase.RESTORE: 6})),
+    )
+    assert describe_time(progress.time, 9) == "9 s in 1 run (restoring tables 6 s, calls 3 s)"
 
 
 def test_the_phases_of_a_profile_share_one_account():

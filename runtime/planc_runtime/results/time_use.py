@@ -1,0 +1,49 @@
+"""The part of `summary.json` that says where the real time of a run went."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+
+from pydantic import Field
+
+from planc_runtime.results.json_record import Record
+
+SLICES = 120
+"""A run changes its phase thousands of times, so the timeline has sums for equal slices."""
+
+
+class PhaseTime(Record):
+    phase: str
+    seconds: float
+    percents: dict[int, int] = Field(default_factory=dict)
+    """Its share of each slice in which it has one."""
+
+
+class TimeUse(Record):
+    seconds: float
+    slices: int = SLICES
+    phases: list[PhaseTime] = Field(default_factory=list)
+    """They are in the order in which they first began."""
+
+    @classmethod
+    def of(cls, spans: Sequence[tuple[str, float]]) -> TimeUse:
+        """Sum up consecutive spans, each a phase with its seconds."""
+        total = sum(seconds for _, seconds in spans)
+        shares: defaultdict[str, defaultdict[int, float]] = defaultdict(lambda: defaultdict(float))
+        end = 0.0
+        for phase, seconds in spans if total else ():
+            began, end = end, end + seconds / total * SLICES
+            for index in range(int(began), min(int(end) + 1, SLICES)):
+                shares[phase][index] += min(end, index + 1) - max(began, index)
+        phases = [
+            PhaseTime(
+                phase=phase,
+                seconds=round(sum(own.values()) * total / SLICES, 3),
+                percents={
+                    i: percent for i, share in own.items() if (percent := round(100 * share))
+                },
+            )
+            for phase, own in shares.items()
+        ]
+        return cls(seconds=round(total, 3), phases=phases)
