@@ -190,9 +190,10 @@ class ScheduleConfirmation(Confirmation):
         self._confirmer.on_purpose("check that it fails as often")
         while runs.count < (MIN_FAILURES if runs.failures == runs.count else MAX_REPLAYS):
             self._count_shrinking_run(self._run_as_finding(trial))
-        # These runs have chosen the plan, so they would flatter the rate that is saved with it.
-        self._replays.pop(trial, None)
-        return self._is_dependable(trial)
+        is_dependable = self._is_dependable(trial)
+        # These runs have chosen the plan, so they would flatter its final rate.
+        del self._replays[trial], self._runs[trial]
+        return is_dependable
 
     def _is_dependable(self, trial: Trial) -> bool:
         """Compare a trial's replays with the original, which is replayed only if that may help."""
@@ -209,6 +210,8 @@ class ScheduleConfirmation(Confirmation):
         smallest, start = self.failure, self._dependable[0]
         while self._needs_proof and not self._is_dependable(self.failure.trial):
             if self.failure is self._dependable[-1]:
+                if len(self._replays[self.failure.trial]) < MAX_REPLAYS:
+                    break  # An interrupt has ended the replays, so its earlier proof stands.
                 self._dependable.pop()
             self.failure, self.catches = self._dependable[-1], False
             if self.failure is start:
