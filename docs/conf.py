@@ -61,18 +61,31 @@ _TITLED = re.compile(r'^```(\w+) title="([^"]+)"$', re.MULTILINE)
 # Links to files of the repository that are not pages. They have no target on the site.
 _TOP_LEVEL = "compiler|generated|grammar|plans|runtime|tests|CONTRIBUTING"
 _OUTSIDE = re.compile(rf"\[([^\]]+)\]\((?:\.\./)+(?:{_TOP_LEVEL})[^)]*\)")
+_PLAN_OR_PICTURE = re.compile(r"^```plan.*?^```|^!\[[^\n]*", re.MULTILINE | re.DOTALL)
 _PAGE = re.compile(r"\]\(([\w/-]+)\.md\)")
 
 
 def _as_site(app: Sphinx, name: str, source: list[str]) -> None:
     """Convert plain Markdown constructs into their Sphinx equivalents."""
-    text = _TITLED.sub(r"```{code-block} \1\n:caption: \2\n", source[0])
+    text = _with_top_level_text(name, source[0])
+    text = _TITLED.sub(r"```{code-block} \1\n:caption: \2\n", text)
     text = _OUTSIDE.sub(r"\1", text)
     if name == "index":
         text += "".join(_tree(caption, pages) for caption, pages in contents(text).items())
     elif name in CONTRIBUTORS:
         text += _tree("", pages_below(name))
     source[0] = text
+
+
+def _with_top_level_text(name: str, text: str) -> str:
+    """Add what the site takes from README.md and CHANGELOG.md, whose links start at the root."""
+    if name == "changelog":
+        return (_FOLDER.parent / "CHANGELOG.md").read_text("utf-8").replace("](docs/", "](")
+    if name == "index":
+        readme = (_FOLDER.parent / "README.md").read_text("utf-8").replace("](docs/", "](")
+        title, summary, rest = text.split("\n\n", 2)
+        return "\n\n".join([title, summary, *_PLAN_OR_PICTURE.findall(readme), rest])
+    return text
 
 
 def contents(index: str) -> dict[str, list[str]]:

@@ -42,6 +42,7 @@ def change(project: Path, before: str, after: str) -> None:
         ("vendor.github-actions", "action.yml"),
         ("vendor.github-workflows", "docs/ci/plans.github-workflow.yml"),
         ("vendor.github-workflows", ".github/workflows/release.yml"),
+        ("vendor.github-workflows", ".github/workflows/site.yml"),
     ],
 )
 def test_github_accepts_it(schema: str, path: str) -> None:

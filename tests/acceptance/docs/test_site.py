@@ -51,6 +51,13 @@ def test_the_plain_text_has_every_page_for_users(site: Path) -> None:
     assert [page for page in listed if (site / page).read_text("utf-8") not in whole] == []
 
 
+def test_the_site_has_the_readmes_plan_and_the_changelog(site: Path) -> None:
+    front = (site / "index.html").read_text("utf-8")
+
+    assert front.index("a power cut loses nothing") < front.index("counterexample.png")
+    assert "How to upgrade" in (site / "changelog.html").read_text("utf-8")
+
+
 def _sources() -> list[Path]:
     return list((ROOT / "docs").rglob("*.md"))
 
