@@ -15,6 +15,7 @@ PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check
 # Bytecode is compiled once here, because nodes and other processes may be unable to write it.
 install = { $(PIP) uv && $(BIN)/uv pip install --quiet --compile-bytecode --python $(BIN)/python -e '.[$(1)]'; } 2>/dev/null \
 	|| $(PIP) -e '.[$(1)]'
+RUN_EXTRAS   := quickstart,sql
 SUITE_EXTRAS := inputs,quickstart,sql,systems,tls
 
 .PHONY: run run-go suite test test-slow test-all durations bytecode interpreters coverage check types lint docs renew pictures clean
@@ -133,7 +134,7 @@ docs: $(VENV)/.for-test
 $(VENV)/.for-run: pyproject.toml
 	@echo 'Installing planc into $(VENV)'
 	@$(PYTHON) -m compileall -qq compiler grammar runtime & \
-	    { test -x $(BIN)/python || $(PYTHON) -m venv $(VENV); } && { $(call install,quickstart); } && wait
+	    { test -x $(BIN)/python || $(PYTHON) -m venv $(VENV); } && { $(call install,$(RUN_EXTRAS)); } && wait
 	@touch $@
 
 $(VENV)/.for-suite: pyproject.toml
