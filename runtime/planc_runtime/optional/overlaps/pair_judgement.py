@@ -14,6 +14,7 @@ from planc_runtime.optional.overlaps import answer_values
 from planc_runtime.optional.overlaps.answer_values import Orders
 from planc_runtime.optional.overlaps.answers import is_broken
 from planc_runtime.optional.overlaps.broken_reads import BrokenReads
+from planc_runtime.optional.overlaps.flow_requests import SentRequests, requests_of
 from planc_runtime.optional.overlaps.lost_jobs import lost_jobs
 from planc_runtime.optional.overlaps.oracle import (
     Difference,
@@ -32,6 +33,8 @@ from planc_vocabulary.overlaps import Harm
 
 _MAY_BE_RANDOM = (Harm.NOT_SERIAL, Harm.UNFINISHED_WRITE, Harm.BOTH_SUCCEED)
 """A value that no equal run has shown to be random yet makes a difference with these names."""
+_OF_READS = (Harm.BROKEN_READ, Harm.STALE_READ)
+"""These may be in a service's memory, so a trial's tables do not show them a second time."""
 
 
 @dataclass(slots=True)
@@ -57,6 +60,60 @@ class PairJudge:
 
     async def alarms(self, alarm: Alarm, *, were_apart: bool) -> list[Alarm]:
         """Judge the latest run. `alarm` has its evidence, and any kind."""
+        found = await self._alarms(alarm, were_apart=were_apart)
+        of_reads = [each for each in found if each.kind in _OF_READS]
+        has_harm = any(each.fails and each.kind not in _OF_READS for each in found)
+        if not (has_harm and (writes := self._with_requests_of(alarm.run))):
+            return found
+        judge = await self._for_requests(alarm.run, writes)
+        references = dict(zip(alarm.references, judge.references[-1][2:], strict=True))
+        alarm = replace(alarm, run=replace(alarm.run, writes=writes), references=references)
+        return of_reads + await judge._alarms(alarm, were_apart=were_apart)
+
+    def _with_requests_of(self, run: Run) -> tuple[Write, Write] | None:
+        """Return calls that repeat the requests of an overlap, if a serial order sent others.
+
+        Fresh records have other ids in each run, so their requests cannot be repeated.
+        """
+        if run.stage.start.is_fresh or not self.runner.session.may_restore:
+            return None
+        (a, b), (only_a, only_b, ab, ba) = run.writes, self.references[-1]
+        in_orders = list(zip(ab.replies, ba.replies, strict=True))
+        if a == b and not all(map(requests_of, ab.replies)):
+            # The page withdraws its form after one use, so it has refused a second submission.
+            return None
+        first, second = (
+            SentRequests.of(reply, (*alone.replies, *ordered))
+            for reply, alone, ordered in zip(run.replies, (only_a, only_b), in_orders, strict=True)
+        )
+        sent = zip((first, second), in_orders, strict=True)
+        if all(own is None or all(map(own.were_sent_by, replies)) for own, replies in sent):
+            return None
+        if a == b and first and second and first.were_sent_by(run.replies[1]):
+            second = first
+        return a._replace(requests=first), b._replace(requests=second)
+
+    async def _for_requests(self, run: Run, writes: tuple[Write, Write]) -> PairJudge:
+        """Return a judge with new serial runs, and bring back the tables that a trial has left."""
+        runner, (a, b), start = self.runner, writes, run.stage.start
+
+        async def add_references() -> bool:
+            ab = await runner.then(only_a := await runner.in_order(start, [a]), b)
+            ba = await runner.then(only_b := await runner.in_order(start, [b]), a)
+            serial = only_a, only_b, ab, replace(ba, writes=writes, replies=ba.replies[::-1])
+            for earlier in judge.references[-1:]:
+                for old, new in zip(earlier, serial, strict=True):
+                    runner.observer.relevance.learn_repetition(old.change, new.change)
+            judge.references.append(serial)
+            return True
+
+        judge = PairJudge(runner, self.reads, Views(runner), [], add_references)
+        for _ in range(1 + runner.is_patient):
+            await add_references()
+        await runner.session.return_to(run.end)
+        return judge
+
+    async def _alarms(self, alarm: Alarm, *, were_apart: bool) -> list[Alarm]:
         run = alarm.run
         if self._is_one_call(run):
             return []

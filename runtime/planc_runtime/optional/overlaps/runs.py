@@ -81,7 +81,8 @@ class Runner:
         return all(outcome.acknowledged) and bool(has_effect)
 
     async def send(self, stage: Stage, write: Write, lane: int = 0) -> Reply:
-        return await self.sender.send(stage.call_of(write.entry, is_variant=write.is_variant), lane)
+        call = stage.call_of(write.entry, is_variant=write.is_variant)
+        return await self.sender.send(call, lane, write.requests)
 
     def keep_anonymous(self, stage: Stage, write: Write) -> None:
         """A request cannot have the first cookie from the response that it overlaps."""

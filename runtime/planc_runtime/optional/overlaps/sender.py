@@ -18,6 +18,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.optional.overlaps.earlier_steps import texts_in
+from planc_runtime.optional.overlaps.flow_requests import Invoke, SentRequests, send_flow
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.cell_texts import with_argument_texts
@@ -84,6 +85,10 @@ class Call:
             return not all(map(_only_selects, action.texts))
         return not self.is_declared_read
 
+    def is_http_write(self, operation: str) -> bool:
+        is_http = isinstance(self.client.operations[operation].action, Http)
+        return is_http and not is_read(self.client, operation)
+
 
 def _only_selects(text: Any) -> bool:
     pieces = text.pieces if isinstance(text, Text) else (text,)
@@ -122,8 +127,13 @@ class Sender:
             for lane in range(_LANES):
                 await self._executor.as_tester(self._connection(call, lane).prepare(), call.host)
 
-    async def send(self, call: Call, lane: int = 0) -> Reply:
-        sent = self._invoke(call, lane, call.operation, call.values)
+    async def send(self, call: Call, lane: int = 0, requests: SentRequests | None = None) -> Reply:
+        invoke = partial(self._invoke, call, lane)
+        if call.is_flow:
+            run = partial(self._run_flow, call, call.operation, call.values)
+            sent = send_flow(run, invoke, call.is_http_write, requests)
+        else:
+            sent = invoke(call.operation, call.values)
         return await self._executor.timed(self._executor.as_tester(sent, call.host))
 
     def satisfies(self, reply: Reply, condition: CallCondition) -> bool | None:
@@ -166,10 +176,20 @@ class Sender:
             await self._connections.popitem()[1].close()
 
     async def _invoke(self, call: Call, lane: int, name: str, values: Sequence[Any]) -> Reply:
-        if not isinstance(call.client.operations[name].action, Flow):
-            return await self._connection(call, lane).invoke(name, values)
+        return await self._connection(call, lane).invoke(name, values)
+
+    async def _run_flow(
+        self, call: Call, name: str, values: Sequence[Any], invoke: Invoke
+    ) -> Reply:
+        """`invoke` gets each single request, also those of the flows that this one calls."""
+
+        async def step(name: str, values: Sequence[Any]) -> Reply:
+            if isinstance(call.client.operations[name].action, Flow):
+                return await self._run_flow(call, name, values, invoke)
+            return await invoke(name, values)
+
         flow = self._factory.client_spec(call.client).operations[name]
-        return await run_flow(flow, values, self._context.now, partial(self._invoke, call, lane))
+        return await run_flow(flow, values, self._context.now, step)
 
     def _connection(self, call: Call, lane: int) -> Connection:
         key = call.client, call.nodes, call.host, lane

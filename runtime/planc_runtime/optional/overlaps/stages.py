@@ -18,6 +18,7 @@ from planc_runtime.optional.overlaps.changes import (
     parts_of,
 )
 from planc_runtime.optional.overlaps.expected_commits import ExpectedCommits
+from planc_runtime.optional.overlaps.flow_requests import SentRequests
 from planc_runtime.optional.overlaps.sender import Call, User
 from planc_runtime.optional.overlaps.sql_traces import interpreted
 from planc_runtime.plan.expr import Expr
@@ -65,8 +66,12 @@ class Entry:
     """Whether it is a read whose old answer has been seen to expire, which is slow to await."""
     is_link: bool = False
     """Whether it is a `GET` that is answered like a write. It is one if it changes a record."""
+    is_writing_get: bool = False
+    """Whether it is a `GET` that is answered like a read, but changes a record."""
+    opens_session: bool = False
+    """Whether it gets the first cookie of its client, and changes no earlier row."""
     is_read: bool = False
-    """Whether it is declared as a read, and is no link that has changed something."""
+    """Whether it is declared as a read, and has not turned out to be a write."""
 
     @property
     def changes_records(self) -> bool:
@@ -104,6 +109,8 @@ def links_with_own_effect(entries: Sequence[Entry]) -> list[Entry]:
 class Write(NamedTuple):
     entry: Entry
     is_variant: bool = False
+    requests: SentRequests | None = None
+    """What its flow must send, whatever its pages show."""
 
 
 class State(NamedTuple):
