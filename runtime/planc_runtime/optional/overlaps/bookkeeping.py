@@ -78,6 +78,10 @@ class Bookkeeping:
         is_shown = any(table in tables and tables <= candidates for tables in self._shown)
         return table in candidates and not is_shown
 
+    def may_be_log(self, table: str, rows: Sequence[Row]) -> bool:
+        """Return whether there are new rows, and they are texts that keep no call's argument."""
+        return bool(rows) and table not in self._keep_input and all(map(_may_be_note, rows))
+
     def learn_shown(self, change: Change, values: Collection[str]) -> None:
         """Take a new row for a record if its key is among the values that a response reveals."""
         earlier = {str(cell) for _, row in change.rows.values() for cell in (row or {}).values()}
