@@ -33,6 +33,7 @@ from planc_runtime.optional.overlaps.changes import (
     names_of_new_rows,
 )
 from planc_runtime.optional.overlaps.earlier_steps import Definition, needed_by, substituted
+from planc_runtime.optional.overlaps.get_writes import GetWrites
 from planc_runtime.optional.overlaps.job_finder import JobFinder
 from planc_runtime.optional.overlaps.ledger import Ledger, Recording
 from planc_runtime.optional.overlaps.sender import Call, Sender
@@ -95,6 +96,7 @@ class Session:
         self.stages = 0
         """The number of starts that have been prepared. Each replaces the one before."""
         self.entries: dict[int, Entry] = {}
+        self.get_writes = GetWrites(observer, sender, self.entries.values())
         self.writes: list[Entry] = []
         self.reads: list[Entry] = []
         self.refused: list[Entry] = []
@@ -141,6 +143,7 @@ class Session:
         await self.job_finder.watch_end()
         await self._remember(len(self.steps))
         self._restore_mocks = self._observer.effects.checkpoint()
+        await self.get_writes.mark(self.send_again if self.may_restore else None)
         self._learn_bookkeeping()
         for entry in list(self.entries.values()):
             await self._find_working_state(entry)
@@ -286,7 +289,8 @@ class Session:
     async def _observe(self, entry: Entry, stage: Stage, quiet: float) -> None:
         observer = self._observer
         recording = await self._send(entry, stage)
-        if is_served(entry.reply) and (entry.is_link or not entry.call.is_declared_read):
+        is_write = entry.is_link or not entry.call.is_declared_read
+        if is_served(entry.reply) and (is_write or self.get_writes.looks_like_write(entry)):
             await self._follow(entry, recording, quiet)
         self.job_finder.note(entry, stage, recording)
         has_effect = bool(entry.change.facts or entry.sent)
@@ -324,9 +328,9 @@ class Session:
         entry.at_response = change_between(stage.contents, recording.contents)
         # The rows of a first visit are a session, even if they do not show its cookie.
         is_first_visit = call.user in self._sender.with_cookies() - known_users
-        opens_session = is_first_visit and not entry.at_response.rows
+        entry.opens_session = is_first_visit and not entry.at_response.rows
         may_be_checked = call.is_flow or (self._has_invariants and self.steps[entry.position].name)
-        if call.is_declared_read and not (opens_session or may_be_checked):
+        if call.is_declared_read and not (entry.opens_session or may_be_checked):
             entry.is_link = only_confirms(entry.reply)
         return recording
 
@@ -396,7 +400,9 @@ class Session:
     def _intended_writes(self) -> list[Entry]:
         # If a block has only GET requests, any of them may be a write.
         entries = list(self.entries.values())
-        return [each for each in entries if not each.call.is_declared_read] or entries
+        if all(each.call.is_declared_read for each in entries):
+            return entries
+        return [each for each in entries if each.is_writing_get or not each.call.is_declared_read]
 
     def _learn_bookkeeping(self) -> None:
         writes = self._possible_writes()
