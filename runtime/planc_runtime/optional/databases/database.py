@@ -108,8 +108,15 @@ class Database(ABC):
     def _set_counters(self, counters: Counters) -> None:
         raise DatabaseError("it has no sequences")
 
-    def _has_lock_wait(self) -> bool:
+    def _lock_waits(self) -> int:
+        return 0
+
+    def _lock(self, table: Table, rows: Sequence[tuple[Handle, Record]]) -> bool:
+        """Begin a transaction that locks some rows, and return whether it has."""
         return False
+
+    def _await_purge(self) -> None:
+        return
 
     @property
     def is_disposable(self) -> bool:
@@ -156,8 +163,30 @@ class Database(ABC):
         if moved:
             self._attempt("rewind", write)
 
-    def has_lock_wait(self) -> bool:
-        return self._attempt("ask", self._has_lock_wait)
+    def lock_waits(self) -> int:
+        return self._attempt("ask", self._lock_waits)
+
+    def lock_rows(self, table: Table, rows: Sequence[Row]) -> bool:
+        """The locks end with the connection at the latest."""
+
+        def lock() -> bool:
+            self._read()
+            if self._doubt is not None or (scan := self._scans.get(table)) is None:
+                return False
+            positions = ((each, scan.positions[each]) for each in scan.handles)
+            pool = self._pool
+            found = [(each, pool.records[at]) for each, at in positions if pool.rows[at] in rows]
+            return self._lock(table, found)
+
+        return self._attempt("lock rows of", lock)
+
+    def await_purge(self) -> None:
+        if self._doubt is None:
+            self._attempt("ask", self._await_purge)
+
+    def unlock_rows(self) -> None:
+        """Only a server can have locks of planc."""
+        return
 
     def close(self) -> None:
         connection, self._connection, self._version = self._connection, None, None
@@ -258,6 +287,10 @@ class ServerDatabase(Database):
     @abstractmethod
     def _client_address(self) -> str:
         """Ask the server from where this connection comes, and return that as `HOST:PORT`."""
+
+    def unlock_rows(self) -> None:
+        if self._connection is not None:
+            self._attempt("unlock rows of", lambda: self._connection.rollback())
 
     def _ownership_doubt(self) -> str | None:
         return self._ownership.doubt_about_server(self._server, self._client_address)

@@ -148,8 +148,21 @@ class ScenarioDatabases(Discovery[Database]):
         for at, database in enumerate(self._databases):
             database.rewind(counters[at] if at < len(counters) else {})
 
-    def has_lock_wait(self) -> bool:
-        return any(each.has_lock_wait() for each in self._databases)
+    def lock_waits(self) -> int:
+        """Each database reports the waits of its whole server."""
+        return max((each.lock_waits() for each in self._databases), default=0)
+
+    def lock_rows(self, name: str, rows: Sequence[Row]) -> bool:
+        named = [each for each in self._tables if self._name(*each) == name]
+        return any(database.lock_rows(table, rows) for database, table in named)
+
+    def unlock_rows(self) -> None:
+        for each in self._databases:
+            each.unlock_rows()
+
+    def await_purge(self) -> None:
+        for each in self._databases:
+            each.await_purge()
 
     def close(self) -> None:
         for each in self._databases:

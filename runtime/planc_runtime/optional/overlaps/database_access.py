@@ -158,7 +158,19 @@ class _WorkerDatabases:
         await self.ask("rewind", counters)
 
     async def has_lock_wait(self) -> bool:
-        return bool(await self.ask("has_lock_wait"))
+        return bool(await self.lock_waits())
+
+    async def lock_waits(self) -> int:
+        return int(await self.ask("lock_waits"))
+
+    async def lock_rows(self, table: str, rows: Sequence[Row]) -> bool:
+        return bool(await self.ask("lock_rows", table, rows))
+
+    async def unlock_rows(self) -> None:
+        await self.ask("unlock_rows")
+
+    async def await_purge(self) -> None:
+        await self.ask("await_purge")
 
     async def close(self) -> None:
         with suppress(DatabaseError):
