@@ -15,6 +15,7 @@ from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.clients.sent_operations import is_read
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.stopwatch import spends
 from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.optional.overlaps.earlier_steps import texts_in
@@ -29,6 +30,7 @@ from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.requests import Http, Query
 from planc_runtime.plan.scope import Missing
 from planc_runtime.results.known_secrets import SECRETS
+from planc_runtime.results.progress_messages import Phase
 
 _LANES = 2
 _MIN_TIMEOUT = 15.0
@@ -127,6 +129,7 @@ class Sender:
             for lane in range(_LANES):
                 await self._executor.as_tester(self._connection(call, lane).prepare(), call.host)
 
+    @spends(Phase.CALLS)
     async def send(self, call: Call, lane: int = 0, requests: SentRequests | None = None) -> Reply:
         invoke = partial(self._invoke, call, lane)
         if call.is_flow:
