@@ -77,9 +77,22 @@ class Handler(BaseHTTPRequestHandler):
             case "/ticket-page":
                 return self.answer(200 if take_ticket() else 409)
             case "/download":
-                sql("update members set credit = credit - 30")
+                with LOCK:
+                    sql("update members set credit = ? - 30", *sql("select credit from members")[0])
+            case "/heartbeat":
+                with LOCK:
+                    ((beats,),) = sql("select beats from members")
+                    sql("update members set beats = ?", beats + 1)
+                    sql("insert into clicks (note) values ('a sign of life')")
+            case "/guest-pass":
+                with LOCK:
+                    if sql("select guests from members")[0][0] >= 3:
+                        return self.answer(403)
+                    sql("update members set guests = guests + 1")
+            case "/news":
+                sql("insert into visits (note) values ('read the news')")
             case "/profile":
-                sql("update members set views = views + 1")
+                sql("update members set views = ? + 1", *sql("select views from members")[0])
         return self.answer(200)
 
     def answer(self, status, **headers):
@@ -96,9 +109,10 @@ if __name__ == "__main__":
         "carts": "total integer",
         "clicks": "note text",
         "tickets": "member_id integer",
-        "members": "credit integer, views integer, state text",
+        "members": "credit integer, views integer, state text, beats integer, guests integer",
+        "visits": "note text",
         "exports": "state text",
     }.items():
         sql(f"create table if not exists {table} (id integer primary key, {columns})")
-    sql("insert or ignore into members values (1, 90, 0, 'idle')")
+    sql("insert or ignore into members values (1, 90, 0, 'idle', 0, 0)")
     ThreadingHTTPServer(("127.0.0.1", 8000), Handler).serve_forever()

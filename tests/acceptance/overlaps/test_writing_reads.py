@@ -1,4 +1,4 @@
-"""A GET that changes data is tested as a write, or else named."""
+"""A GET that changes a record is tested as a write."""
 
 import shutil
 import sys
@@ -37,6 +37,9 @@ client member over http on port http {{
   ticket_page()        GET "/ticket-page"
   declared(other mark) GET "/ticket-page" unknown when code >= 400
   download()           GET "/download"
+  heartbeat()          GET "/heartbeat"
+  guest_pass()         GET "/guest-pass"
+  news()               GET "/news"
   profile()            GET "/profile"
 }}
 
@@ -76,12 +79,16 @@ def test_the_race_of_a_get_is_found(tmp_path, name, arguments):
 
 
 def test_a_first_visit_a_log_and_a_count_of_views_are_no_writes(tmp_path):
-    summary = explore(tmp_path, ["enter()", "away()", "profile()", "ticket()"], mode="locked")
+    calls = ["enter()", "away()", "profile()", "news()", "ticket()"]
+
+    summary = explore(tmp_path, calls, mode="locked")
 
     assert summary.verdict == "passed"
     assert set(summary.expectations[-1].data["writes"]) == {"member.publish", "member.ticket"}
     printed = [each for each in summary.remarks if not summary.is_routine(each)]
-    assert any("member.enter, member.away, member.profile;" in each for each in printed)
+    assert any(
+        "member.enter, member.away, member.profile, member.news;" in each for each in printed
+    )
 
 
 def test_two_requests_without_a_cookie_may_get_a_cart_each(tmp_path):
@@ -90,10 +97,12 @@ def test_two_requests_without_a_cookie_may_get_a_cart_each(tmp_path):
     assert summary.verdict == "passed"
 
 
-def test_a_page_that_works_once_or_changes_an_amount_is_no_pass(tmp_path):
-    summary = explore(tmp_path, ["ticket_page()", "download()"])
+def test_a_page_that_changes_a_record_is_a_write(tmp_path):
+    summary = explore(tmp_path, ["ticket_page()", "download()", "heartbeat()", "guest_pass()"])
 
-    account = summary.expectations[-1].data["writes"]
-    assert summary.verdict == "inconclusive"
-    assert "but changes tickets" in account["member.ticket_page"]
-    assert "but changes members" in account["member.download"]
+    assert sorted(findings(summary)) == [
+        'duplicate by member.guest_pass in "members"',
+        'duplicate by member.ticket_page in "tickets"',
+        'lost-update by member.download in "members"',
+        'lost-update by member.heartbeat in "members"',
+    ]
