@@ -139,6 +139,44 @@ def test_a_value_in_a_text_is_found_without_its_markup():
     assert 'returns first(page_values(text, "td.code"))' in text
 
 
+LINK = '<a href="/notes/{k}">open</a>'
+
+
+@pytest.mark.parametrize(
+    ("row", "texts", "selector"),
+    [
+        (
+            '<li><b>Note</b><input value="{v}"><br>' + LINK,
+            ("Buy milk", "Call home"),
+            "li:has([value",
+        ),
+        ("<dt>{v}<dd>" + LINK, ("Buy milk", "Call home"), "') + dd a::attr(href)"),
+        ("<li>{v} " + LINK, ("Buy milk", "Call home", "Call home"), "li:contains('"),
+        ("<li><!-- {v} -->" + LINK, ("Buy milk", "Call home"), "li:nth-of-type(2) a"),
+    ],
+    ids=["in a field", "in the element before", "in two rows", "not shown"],
+)
+def test_an_id_has_a_selector_wherever_the_text_of_its_record_is(row, texts, selector):
+    class Listing(Board):
+        def answer(self, method, path, headers, body):
+            if (method, path) != ("GET", "/notes"):
+                return super().answer(method, path, headers, body)
+            rows = (row.format(k=k, v=v) for k, v in self.state["notes"].items())
+            return 200, [], f"<main>{''.join(rows)}</main>"
+
+    person = visitor(Listing())
+    for text in texts:
+        submit(person, "/notes/new", "/notes", text=text)
+    person("GET", "/notes")
+    submit(person, f"/notes/{len(texts)}", f"/notes/{len(texts)}", text="Call Ann")
+
+    plan, text = replayed_plan(person.exchanges, Listing())
+
+    assert plan.replayed.refused_writes == []
+    assert selector in text
+    assert "(?s)" not in text
+
+
 def test_a_row_in_json_is_found_by_its_text():
     class Listing(Board):
         def answer(self, method, path, headers, body):

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from itertools import islice
+from itertools import islice, pairwise
 
 from planc.optional.init.binding.offers import Page
 from planc.optional.init.binding.steps import (
@@ -68,17 +68,16 @@ def _place_of(
     page, source = replayed.request_at(given.step).page, given.source
     if page is None or not (value := page.read(source, {})):
         return None
-    label = _label_of(replayed, given)
-    if isinstance(source, TextPart) and source.label and not label:
-        return None  # The text is a secret.
     is_last = isinstance(source, TextPart) and source.is_last
     marked, mark = _marked(page, given, value)
-    search = _Search(page, marked, value, mark, label, is_last, typed)
     recorded = Page(replayed.bound.steps[given.step].answer)
-    for place in search.in_html() if page.json is None else search.in_json():
-        # The recording has another label.
-        if label or not recorded.text or str(recorded.read(place, {})) == str(slot.recorded):
-            return replace(given, source=place, is_text=isinstance(page.read(place, {}), str))
+    # The text of a record still finds it among other records, so its position comes last.
+    for label in dict.fromkeys([_label_of(replayed, given), ""]):
+        search = _Search(page, marked, value, mark, label, is_last, typed)
+        for place in search.in_html() if page.json is None else search.in_json():
+            # The recording has another label.
+            if label or not recorded.text or str(recorded.read(place, {})) == str(slot.recorded):
+                return replace(given, source=place, is_text=isinstance(page.read(place, {}), str))
     return None
 
 
@@ -97,14 +96,15 @@ class _Search:
     def in_html(self) -> list[PageValue]:
         document = self.marked.document.as_written(with_inert=True)
         places = [
-            PageValue(selector, pattern, self.is_last)
+            PageValue(selector, pattern, is_last)
             for selector, text in _selections(document, self.mark, self.label, self.typed)
             for pattern in self._patterns(text)
+            for is_last in dict.fromkeys([self.is_last, False])
         ]
         places = list(filter(self._finds, places))
         # A place that only this value has survives the addition of other records.
         single = [each for each in places if set(self.page.values_at(each)) == {self.value}]
-        return single if self.label else [*single, *places]
+        return [*single, *places]
 
     def in_json(self) -> Iterator[JsonValue]:
         for place, found in leaves(self.marked.json):
@@ -140,7 +140,7 @@ def _marked(page: Page, given: Given, value: str) -> tuple[Page, str]:
 
 
 def _label_of(replayed: ReplayedRecording, given: Given) -> str:
-    """Return the text that was typed for the record which a value belongs to."""
+    """Return the text that was typed for the record which a value belongs to, unless secret."""
     source = given.source
     if not (isinstance(source, TextPart) and source.label):
         return ""
@@ -177,17 +177,48 @@ def _anywhere(element: Element, typed: set[str]) -> Iterator[str]:
     yield from (f"{name} {numbered}" for name in around)
     for each in outer[:2]:
         yield f"{each.tag}:nth-of-type({each.position}) {numbered}"
+    inner = next(iter(own), element.tag)
+    for row, parent in pairwise(element.ancestors()):
+        for name in (*names_of(parent, typed)[:1], parent.tag):
+            yield f"{name} > {row.tag}:nth-of-type({row.position}) {inner}"
 
 
 def _in_row(element: Element, label: str, typed: set[str]) -> Iterator[str]:
     """The row of a record is the smallest element that has both its text and its value."""
-    row = next((each for each in (element, *element.ancestors()) if label in each.text), None)
-    if row is None or "'" in label:
+    inner = (element.tag, *names_of(element, typed))
+    for part in (element, *element.ancestors()):
+        if rows := list(_with_label(part, label, typed)):
+            yield from rows if part is element else (f"{e} {each}" for e in rows for each in inner)
+            return
+        # A list of definitions has no rows. The text is in the element before the value.
+        if (before := _previous(part)) and before.tag != part.tag:
+            for start in _with_label(before, label, typed):
+                ends = [""] if part is element else [f" {each}" for each in inner]
+                yield from (f"{start} + {part.tag}{end}" for end in ends)
+
+
+def _with_label(element: Element, label: str, typed: set[str]) -> Iterator[str]:
+    """Yield selectors for an element that shows a text, or has it in a field or an attribute."""
+    if "'" in label and '"' in label:
         return
-    for name in (row.tag, *names_of(row, typed)):
-        start = f"{name}:contains('{label}')"
-        inner = (element.tag, *names_of(element, typed))
-        yield from [start] if row is element else (f"{start} {each}" for each in inner)
+    text = f'"{label}"' if "'" in label else f"'{label}'"
+    if label in element.text:
+        conditions = [f":contains({text})"]
+    else:
+        conditions = [
+            f"[{name}*={text}]" if each == element else f":has([{name}*={text}])"
+            for each in (element, *element.descendants())
+            for name, value in each.attributes.items()
+            if label in value and _STABLE_NAME.fullmatch(name)
+        ]
+    for name in (element.tag, *names_of(element, typed)):
+        yield from (name + condition for condition in conditions[:1])
+
+
+def _previous(element: Element) -> Element | None:
+    parent = next(element.ancestors(), None)
+    siblings = pairwise(parent.children if parent else ())
+    return next((before for before, each in siblings if each == element), None)
 
 
 def names_of(element: Element, typed: set[str]) -> list[str]:
