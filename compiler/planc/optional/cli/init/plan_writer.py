@@ -64,6 +64,11 @@ class PlanWriter:
     def _from_recording(self, session: RecordedPlanSession, *, with_load: bool) -> bool:
         if (plan := self._recorded_plan(session)) is None:
             return False
+        if session.recording and session.recording.failure and not plan.replayed.has_write:
+            raise UsageError(
+                f"{session.recording.failure} before it had sent a write, so no plan was written",
+                "fix the command of `--record`, and record again",
+            )
         if not plan.replayed.requests:
             print_notes(plan.replayed.notes)
             raise NotObserved("no request of the recording has succeeded")

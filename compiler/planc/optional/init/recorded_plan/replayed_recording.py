@@ -84,6 +84,13 @@ class ReplayedRecording:
         return [request for request in self.requests if request.purpose is not Purpose.READ]
 
     @property
+    def has_write(self) -> bool:
+        """Whether a request does more than read or log in. A `GET` may change a record too."""
+        changed = {e.table for r in self.requests if r.purpose is Purpose.READ for e in r.effect}
+        is_declared = any(each.purpose is not Purpose.LOGIN for each in self.writes)
+        return is_declared or bool(changed.difference(self.stores.session_tables))
+
+    @property
     def refused_writes(self) -> list[Request]:
         return [request for request in self.writes if request.refusal]
 

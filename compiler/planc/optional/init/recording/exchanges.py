@@ -72,6 +72,8 @@ class Recording:
     made_at: datetime = field(default_factory=lambda: datetime.now(UTC))
     is_guessed: bool = False
     """Whether planc has made up the requests, because the user has recorded none."""
+    failure: str = ""
+    """How the recorded command has failed, as in "`sh` exited with status 1"."""
 
 
 def header(headers: Headers, name: str) -> str:

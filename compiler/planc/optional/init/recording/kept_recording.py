@@ -45,6 +45,7 @@ class KeptRecording:
             "version": _VERSION,
             "made_at": recording.made_at.isoformat(),
             "notes": recording.notes,
+            "failure": recording.failure,
             "exchanges": [astuple(exchange) for exchange in recording.exchanges],
         }
         text = json.dumps(document, default=lambda body: body.decode("latin-1"))
@@ -59,7 +60,8 @@ class KeptRecording:
             if document["version"] == _VERSION:
                 exchanges = [_exchange(*parts) for parts in document["exchanges"]]
                 made_at = datetime.fromisoformat(document["made_at"])
-                return Recording(exchanges, document["notes"], made_at)
+                failure = document.get("failure", "")
+                return Recording(exchanges, document["notes"], made_at, failure=failure)
         return None
 
 

@@ -149,7 +149,7 @@ class _Recorder:
         exchanges = [
             exchange_of(seen, entry_points[service_port], hosts) for service_port, seen in kept
         ]
-        return Recording(exchanges, notes)
+        return Recording(exchanges, notes, failure=f"{name} {ending}" if self._status else "")
 
     def record(self, cluster: HeldCluster, upstreams: dict[ServicePort, int]) -> None:
         forwardings = [
