@@ -30,6 +30,7 @@ _REQUIRED_ROLES = {
 }
 _FUNCTIONS_ALLOWING_BY = ("leaders", "followers", "leader")
 _FUNCTIONS_WITH_PORT = ("endpoint", "url")
+_FUNCTIONS_WITH_OPTIONAL_END = (*_FUNCTIONS_WITH_PORT, "today")
 _OTHER_NAMES = {"length": "count", "size": "count", "unique": "distinct", "uuid": "unique_number"}
 """The functions of other languages, each with its name here."""
 _OTHER_FORMS = {
@@ -144,7 +145,7 @@ class FunctionResolver:
 
     def arity(self, node: n.Call, word: FunctionDefinition) -> bool:
         given, wanted = len(node.arguments), len(word.parameters)
-        least = wanted - 1 if word.name in _FUNCTIONS_WITH_PORT else wanted
+        least = wanted - 1 if word.name in _FUNCTIONS_WITH_OPTIONAL_END else wanted
         if least <= given <= wanted or (word.variadic and given > wanted):
             return True
         self.problems.report(

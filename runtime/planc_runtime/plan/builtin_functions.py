@@ -333,15 +333,16 @@ def _unique_number(scope: Scope) -> int:
     return scope.system().unique_number()
 
 
-def today(days: Any, format: Any) -> Expr:
+def today(days: Any, format: Any, weekday: Any = None) -> Expr:
     """Return the date after some days as a string, in a format such as "%Y-%m-%d"."""
-    return Call("today", _today, (days, format), wants_scope=True)
+    arguments = (days, format) if weekday is None else (days, format, weekday)
+    return Call("today", _today, arguments, wants_scope=True)
 
 
-def _today(_: Scope, days: Any, format: Any) -> str:
+def _today(_: Scope, days: Any, format: Any, weekday: Any = None) -> str:
     from planc_runtime.plan.dates import date_after
 
-    return date_after(float(days), as_text(format))
+    return date_after(float(days), as_text(format), None if weekday is None else as_text(weekday))
 
 
 def unbase64(x: Any) -> Expr:

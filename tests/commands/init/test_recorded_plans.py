@@ -6,6 +6,7 @@ import copy
 import random
 import re
 from base64 import b64encode
+from dataclasses import astuple
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from unittest.mock import MagicMock, Mock
@@ -232,22 +233,44 @@ def test_a_write_that_does_not_replay_stays_with_its_reason():
 
 
 def test_a_date_keeps_its_distance_and_a_birthday_is_made_up():
-    due = f"{datetime.now(UTC) + timedelta(days=7):%Y-%m-%d}"
+    day = datetime.now(UTC) + timedelta(days=7)
+    due = f"{day:%Y-%m-%d}"
     (person := with_key()).api("POST", "1/boards", {"title": "x", "due": due, "born": "1987-06-23"})
 
     plan, text = replayed_plan(person.exchanges, shop := Shop())
 
-    assert 'due: today(7, "%Y-%m-%d"), born: "1985-01-01"' in text
+    assert f'due: today(7, "%Y-%m-%d", "{day:%A}")' in text
+    assert 'born: "1985-01-01"' in text
     assert (shop.rows["board/1"]["due"], list(plan.variables.values())) == (due, [API_KEY])
 
 
 @pytest.mark.parametrize("format", ["%d.%m.%Y", "%Y-%m-%dT19:30:00Z", "%Y-%m-%d 08:00", "%m/%d/%Y"])
-def test_a_recorded_date_is_as_far_from_the_day_of_a_run(format):
-    then, distance = datetime(2020, 2, 27, 23, 50, tzinfo=UTC), timedelta(days=3)
+@pytest.mark.parametrize("days", [3, -3])
+def test_a_recorded_date_keeps_its_weekday_and_its_side_of_today(format, days):
+    today = datetime.now(UTC).date()
+    for then in (datetime(2020, 2, day, 23, 50, tzinfo=UTC) for day in range(21, 28)):
+        recorded = then + timedelta(days=days)
 
-    found = relative_date((then + distance).strftime(format), then)
+        found = relative_date(recorded.strftime(format), then)
 
-    assert date_after(found.days, found.format) == (datetime.now(UTC) + distance).strftime(format)
+        sent = datetime.strptime(date_after(*astuple(found)), format).replace(tzinfo=UTC)
+        assert sent.weekday() == recorded.weekday()
+        assert (sent.date() - today).days * days / 3 in range(3, 10)
+
+
+def test_a_timestamp_keeps_its_weekday_and_its_time_of_day():
+    then, visit = datetime(2020, 2, 27, 23, 50, tzinfo=UTC), datetime(2020, 3, 3, 9, 20, tzinfo=UTC)
+
+    found = relative_date(str(int(visit.timestamp())), then)
+
+    sent = datetime.fromtimestamp(int(date_after(*astuple(found))), UTC)
+    assert f"{sent:%w %X}" == f"{visit:%w %X}"
+
+
+def test_the_day_of_the_recording_stays_today():
+    found = relative_date("2020-02-27", datetime(2020, 2, 27, tzinfo=UTC))
+
+    assert date_after(*astuple(found)) == f"{datetime.now(UTC):%Y-%m-%d}"
 
 
 def saved(*paths):

@@ -27,12 +27,16 @@ DEFINITIONS = (
         needs="world",
     ),
     FunctionDefinition(
-        "today(DAYS, FORMAT)",
-        ("number", "text"),
+        "today(DAYS, FORMAT, WEEKDAY)",
+        ("number", "text", "text"),
         "text",
         "Returns the date in so many days, in UTC and by the real clock. The format is that of "
-        "`strftime`.",
-        'expect today(7, "%Y-%m-%d") > today(0, "%Y-%m-%d")',
+        "`strftime`. The weekday is optional. With it, the days count from midnight, and the date "
+        "moves up to six days further from today until it is that day of the week.",
+        """
+        expect today(7, "%Y-%m-%d") > today(0, "%Y-%m-%d")
+        expect today(7, "%w", "Tuesday") == "2"
+        """,
     ),
     FunctionDefinition(
         "url_encode(x)",

@@ -282,7 +282,7 @@ class Replayer:
             case Credential():
                 value = origin.recorded
             case RelativeDate():
-                value = date_after(origin.days, origin.format)
+                value = date_after(origin.days, origin.format, origin.weekday)
             case Unique() if origin.step in visit.numbers:
                 value = str(filled(origin.shape, visit.numbers[origin.step]))
             case Given(_, JarCookie(name)):

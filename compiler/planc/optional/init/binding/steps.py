@@ -152,6 +152,7 @@ class RelativeDate:
 
     days: float
     format: str
+    weekday: str | None = None
 
 
 Origin = Fixed | Unique | Given | Credential | RelativeDate

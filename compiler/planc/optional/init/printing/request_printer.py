@@ -107,7 +107,7 @@ class RequestPrinter:
             case Given():
                 return [self._given(origin)]
             case RelativeDate():
-                return [call("today", origin.days, origin.format)]
+                return [_today(origin)]
             case Credential():
                 return [self._secret(origin)]
         return [encode(str(origin.value if isinstance(origin, Fixed) else piece.recorded))]
@@ -149,7 +149,7 @@ class RequestPrinter:
                 kind, secret = type(slot.recorded), self._secret(origin)
                 return secret if kind is str else call(kind.__name__, secret)
             case RelativeDate():
-                date = call("today", origin.days, origin.format)
+                date = _today(origin)
                 return call("int", date) if is_integer else date
             case Fixed(int() | float() as constant):
                 return constant
@@ -188,6 +188,10 @@ class RequestPrinter:
         number = (source.anchor is not None and self.number(source.anchor)) or "n"
         whole = call("unescape", text_of(step)) if source.is_escaped else text_of(step)
         return call("captures", whole, numbered_text(source.pattern, number))
+
+
+def _today(date: RelativeDate) -> n.Expr:
+    return call("today", date.days, date.format, *filter(None, [date.weekday]))
 
 
 def chosen_match(source: TextPart | PageValue | JsonValue, matches: n.Expr) -> n.Expr:
