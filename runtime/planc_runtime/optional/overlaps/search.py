@@ -30,7 +30,6 @@ from planc_runtime.optional.overlaps.trials import (
     Void,
     findings_among,
 )
-from planc_runtime.optional.overlaps.writing_reads import writing_reads
 from planc_runtime.plan.overlaps import ExploreTogether
 from planc_vocabulary.overlaps import Harm
 
@@ -65,8 +64,6 @@ class Search:
         """Choose the subjects. Raises RestoreFailed."""
         subjects = self._chooser()
         await subjects.find_writes_outside_tables()
-        if not self.selection:
-            self.tally.writing_reads = await writing_reads(self.runner)
         runs = await subjects.repeatable_writes()
         self.writes = list(runs)
         self.subjects = await subjects.without_incidents(runs)
