@@ -70,9 +70,28 @@ def name_one_new_row(trial: Run, in_series: Run) -> bool:
         own = {*earlier.get(path, ()), *later.get(path, ())}
         if len(values) == 1 and values == second.get(path) and len(own) == 2:
             places = {now.get(values[0]), *map(usual.get, own)}
-            if places <= {Place(Aspect.ADDED, table) for table in trial.change.added}:
+            is_new = places <= {Place(Aspect.ADDED, table) for table in trial.change.added}
+            if is_new and values[0] in _values_of_merged_rows(trial.change, in_series.change):
                 return True
     return False
+
+
+def _values_of_merged_rows(trial: Change, in_series: Change) -> set[str]:
+    """Return the values in the tables that have got fewer new rows than in series.
+
+    A log gets an entry for each call, which may name an earlier record that both have taken.
+    """
+    return {
+        str(value)
+        for table, rows in trial.added.items()
+        if len(rows) < len(in_series.added.get(table, ()))
+        for value in _new_values(trial, table)
+    }
+
+
+def _new_values(change: Change, table: str) -> list[object]:
+    cells = (cell for row in change.added[table] for cell in row.values())
+    return [*cells, *change.new_ids.get(table, ())]
 
 
 def _unlike(trial: Run, equal_runs: Sequence[Run]) -> Iterator[Telltale]:
@@ -93,9 +112,7 @@ def _stored(change: Change) -> dict[str, Place]:
     cells = {
         place: [change.value_at(place)] for place in change.facts if place.aspect is Aspect.CELL
     }
-    for table, rows in change.added.items():
-        values = [cell for row in rows for cell in row.values()]
-        cells[Place(Aspect.ADDED, table)] = [*values, *change.new_ids.get(table, ())]
+    cells |= {Place(Aspect.ADDED, table): _new_values(change, table) for table in change.added}
     return {
         str(value): place
         for place, values in sorted(cells.items(), reverse=True)

@@ -64,6 +64,7 @@ def test_a_value_that_differs_between_equal_runs_is_not_compared():
         (run("p q", "p q"), run("p p", "p"), True),
         (run("p q", "p q"), run("p q", "p"), False),
         pytest.param(run("1 2", "2"), run("1 1", "1"), False, id="a counter in one row"),
+        pytest.param(run("p q", "p q"), run("p p", "p p"), False, id="a log names an old record"),
     ],
 )
 def test_two_calls_are_one_if_both_answers_name_its_row(in_series, trial, is_one):
