@@ -239,9 +239,6 @@ class MysqlDatabase(ServerDatabase):
         self._fetch(statement)
         self._fetch(_SETTINGS)
 
-    def _has_lock_wait(self) -> bool:
-        return bool(self._lock_waits())
-
     def _lock_waits(self) -> int:
         rows = self._fetch("show global status like 'Innodb_row_lock_current_waits'")
         return sum(int(count) for _, count in rows) + len(self._fetch(_LOCK_WAITS))

@@ -217,9 +217,6 @@ class PostgresDatabase(ServerDatabase):
         )
         return [quoted(each) for each in table.written if table.key and (each,) not in fixed]
 
-    def _has_lock_wait(self) -> bool:
-        return bool(self._lock_waits())
-
     def _lock_waits(self) -> int:
         return len(self._fetch("select distinct pid from pg_locks where not granted"))
 

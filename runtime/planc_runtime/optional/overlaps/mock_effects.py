@@ -53,15 +53,14 @@ class MockEffects:
         return restore
 
     @contextmanager
-    def holding(self, route: Place | None = None, number: int = 1) -> Iterator[RequestHold]:
-        """Delay the answer to one effect until the end: the next, or a later one at a route."""
-        hold, released, seen = RequestHold(), asyncio.Event(), 0
+    def holding(self, route: Place | None = None) -> Iterator[RequestHold]:
+        """Delay the answer to the next effect, at one route or at any, until the end."""
+        hold, released = RequestHold(), asyncio.Event()
 
         async def before_answer(mock: MockServer, request: Mapping[str, Any]) -> None:
-            nonlocal seen
             if request["method"] in _SAFE_METHODS or route not in (None, _route(mock, request)):
                 return
-            if (seen := seen + 1) == number:
+            if not hold.reached.is_set():
                 hold.reached.set()
                 await released.wait()
                 if hold.is_lost:
