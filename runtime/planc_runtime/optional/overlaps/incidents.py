@@ -17,6 +17,7 @@ from planc_runtime.faults import process_faults
 from planc_runtime.faults.capability_checks import require
 from planc_runtime.faults.link_faults import CUT, both_ways, hosts_of, rule_for
 from planc_runtime.interfaces.backend import HasLinks
+from planc_runtime.optional.overlaps.runs import Run
 from planc_runtime.optional.overlaps.services import Services
 from planc_runtime.optional.overlaps.stages import Entry
 from planc_runtime.plan.actions import Fault
@@ -39,6 +40,11 @@ class Incidents:
     """The tables of the jobs that have been awaited in vain, and whether their worker crashed."""
     stale_reads: set[Entry] = field(default_factory=set)
     """The same for reads. Such a wait is too long to be repeated in each trial."""
+
+    recovered: set[tuple[int, bool, bool]] = field(default_factory=set)
+    """The kinds of trial after which all writes of the block have worked again."""
+    undisturbed: dict[Entry, Run | None] = field(default_factory=dict)
+    """For that check, a run of each write without a fault, if it can be repeated."""
 
     _nodes: dict[int, list[ClusterNode]] = field(default_factory=dict)
 
