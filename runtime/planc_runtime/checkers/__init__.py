@@ -4,8 +4,8 @@ Each checker can be called on its own, for example on a history that was read fr
 is passed, failed with a minimal counterexample, or inconclusive. A checker that cannot decide never
 passes.
 
-The modules `minimize` and `culprit_selection` explain how a counterexample is shrunk, and which
-operation it blames.
+The modules `minimize` and `earliest_violation` explain how a counterexample is shrunk, and which
+operation it blames. The package `account` finds the answers before and after a violation.
 """
 
 from __future__ import annotations

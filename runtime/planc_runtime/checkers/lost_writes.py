@@ -23,88 +23,45 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Hashable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.counter_bounds import COUNTS, CounterBounds
+from planc_runtime.checkers.counter_bounds import CounterBounds
 from planc_runtime.checkers.counterexample import against_first, counterexample_data
 from planc_runtime.checkers.durability_coverage_check import stored
-from planc_runtime.checkers.final_read_deduplication import without_repeated
+from planc_runtime.checkers.key_histories import (
+    ADDS,
+    KeyHistory,
+    contents,
+    holds,
+    key_histories,
+    unsupported_keys,
+)
 from planc_runtime.checkers.linearizable.container_models import elements, number
 from planc_runtime.checkers.missed_write_detection import Miss, misses
 from planc_runtime.checkers.operation_formatting import (
-    action,
     describe,
     describe_missing,
     list_some,
     plural,
-    value_text,
 )
 from planc_runtime.checkers.realtime_order import (
     BEGINNING,
-    Moment,
-    changed_nothing,
     completion,
     invocation,
     precedes,
 )
 from planc_runtime.checkers.single_steps import as_single_steps
 from planc_runtime.checkers.verdicts import truncate_evidence, vacuous, violated
-from planc_runtime.checkers.witnesses import witness_of
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from planc_runtime.history.operation import READS
-from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.excuses import UNSUPPORTED_KEY
-from planc_vocabulary.operation_verbs import names_of
 from planc_vocabulary.result_kinds import LOST
 
-_WRITES = names_of("write", "delete") | {"cas"}
-_ADDS = frozenset({"add", "append"})
 _EXPECTATION = "no acknowledged write is lost"
-
-
-@dataclass(slots=True)
-class _Key:
-    name: str
-    writes: list[Operation] = field(default_factory=list)
-    adds: list[Operation] = field(default_factory=list)
-    removes: list[Operation] = field(default_factory=list)
-    counts: list[Operation] = field(default_factory=list)
-    reads: list[Operation] = field(default_factory=list)
-    """The final reads, which decide the verdict."""
-    answered: list[Operation] = field(default_factory=list)
-    """All successful reads."""
-    last: Operation | None = None
-    """The last successful read, final or not."""
-    seen: dict[Hashable, Moment] = field(default_factory=dict)
-    """The invocation of the latest read that returned each value."""
-
-    @property
-    def acknowledged(self) -> int:
-        return sum(o.outcome is Outcome.OK for o in (*self.writes, *self.adds, *self.counts))
-
-    def add_read(self, read: Operation) -> None:
-        self.answered.append(read)
-        found = canonical(read.value)
-        invoked_at = invocation(read)
-        if self.last is None or invoked_at > invocation(self.last):
-            self.last = read
-        if self.writes or not isinstance(found, (tuple, frozenset)):
-            self.seen[found] = max(invoked_at, self.seen.get(found, BEGINNING))
-
-    def checked(self) -> int:
-        """Return the number of acknowledged writes whose survival was observed."""
-        left = [_present(read) for read in self.reads if self.adds]
-        survived = (
-            any(completion(write) < self.seen.get(value, BEGINNING) for value in stored(write))
-            for write in self.writes
-        )
-        added = (a.outcome is Outcome.OK and any(_holds(p, a) for p in left) for a in self.adds)
-        counted = (any(precedes(count, read) for read in self.reads) for count in self.counts)
-        return sum(survived) + sum(added) + sum(counted)
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,7 +72,7 @@ class _Loss:
 
     @property
     def of_elements(self) -> bool:
-        return self.lost[0].f in _ADDS and isinstance(canonical(self.read.value), tuple | frozenset)
+        return self.lost[0].f in ADDS and isinstance(canonical(self.read.value), tuple | frozenset)
 
     def describe_read(self) -> str:
         if not self.of_elements:
@@ -134,7 +91,7 @@ def no_acknowledged_write_lost(
     passes the run's `faults` as an option. Without them, only the last read of each key can show a
     loss.
     """
-    keys = [key for key in _by_key(as_single_steps(history)).values() if key.acknowledged]
+    keys = [key for key in key_histories(as_single_steps(history)).values() if key.acknowledged]
     if not any(operation.f == "final_read" for operation in history):
         for key in keys:
             key.reads = [key.last] if key.last is not None else []
@@ -176,47 +133,14 @@ def no_acknowledged_write_lost(
             f"; {checked:,} could be checked, and the others had been overwritten before any read"
         )
     data = {"acknowledged": acknowledged, "judged": checked, "keys": len(keys), "lost": 0}
-    unsupported = _unsupported_keys(history)
+    unsupported = unsupported_keys(history)
     void = (o for o in history if unsupported and canonical(o.key) in unsupported)
     unchecked = sum(o.outcome is Outcome.OK and o.f not in READS for o in void)
     passed = Verdict(Result.PASSED, measured, wanted=_EXPECTATION, data=data)
     return passed.excused_by(UNSUPPORTED_KEY.used(unchecked))
 
 
-def _unsupported_keys(history: History) -> set[Hashable]:
-    return {canonical(o.key) for o in history if o.reply_class is ReplyClass.VOID}
-
-
-def _by_key(history: History) -> dict[Hashable, _Key]:
-    keys: dict[Hashable, _Key] = {}
-    unsupported = _unsupported_keys(history)
-    deciding = {id(o) for o in without_repeated(history) if o.f == "final_read"}
-    for operation in history:
-        if operation.outcome is Outcome.FAIL or changed_nothing(operation):
-            continue
-        if unsupported and canonical(operation.key) in unsupported:
-            continue
-        if not operation.args and operation.f not in ("delete", *READS, *COUNTS):
-            continue  # It has no value that could be lost.
-        unnamed = operation.f in _ADDS | {"remove"} and len(operation.args) == 1
-        name = None if unnamed else operation.key
-        key = keys.setdefault(canonical(name), _Key(value_text(name)))
-        if operation.f in _WRITES:
-            key.writes.append(operation)
-        elif operation.f in _ADDS:
-            key.adds.append(operation)
-        elif operation.f == "remove":
-            key.removes.append(operation)
-        elif operation.f in COUNTS:
-            key.counts.append(operation)
-        elif operation.f in READS and operation.outcome is Outcome.OK:
-            key.add_read(operation)
-            if id(operation) in deciding:
-                key.reads.append(operation)
-    return keys
-
-
-def _losses(key: _Key) -> list[_Loss]:
+def _losses(key: KeyHistory) -> list[_Loss]:
     # An add or an increment after a write changes the value that a read must return.
     is_register = key.writes and not key.adds and not key.counts
     found = [_missing_write(key, read) for read in key.reads if is_register]
@@ -224,7 +148,7 @@ def _losses(key: _Key) -> list[_Loss]:
     return [loss for loss in found if loss is not None]
 
 
-def _missing_write(key: _Key, read: Operation) -> _Loss | None:
+def _missing_write(key: KeyHistory, read: Operation) -> _Loss | None:
     """Return the acknowledged writes that a final read's value contradicts, if any."""
     begun = [w for w in key.writes if not precedes(read, w)]
     acknowledged = [w for w in begun if precedes(w, read)]
@@ -237,8 +161,8 @@ def _missing_write(key: _Key, read: Operation) -> _Loss | None:
     return _Loss([w for w in candidates if precedes(w, read)], read)
 
 
-def _missing_elements(key: _Key, read: Operation) -> _Loss | None:
-    present = _present(read)
+def _missing_elements(key: KeyHistory, read: Operation) -> _Loss | None:
+    present = contents(read)
     cleared = max(map(completion, key.writes), default=BEGINNING)
     taken: dict[Hashable, list[Operation]] = defaultdict(list)
     for remove in key.removes:
@@ -248,25 +172,13 @@ def _missing_elements(key: _Key, read: Operation) -> _Loss | None:
         for add in key.adds
         if precedes(add, read)
         and cleared < invocation(add)
-        and not _holds(present, add)
+        and not holds(present, add)
         and all(precedes(remove, add) for remove in taken[canonical(add.args[-1])])
     ]
     return _Loss(lost, read) if lost else None
 
 
-def _present(read: Operation) -> frozenset[Hashable] | str:
-    """Return the elements that a read returned, or the string if the key holds a string."""
-    found = canonical(read.value)
-    return found if isinstance(found, str) else elements(found)
-
-
-def _holds(present: frozenset[Hashable] | str, add: Operation) -> bool:
-    if isinstance(present, str):
-        return any(str(value) in present for value in stored(add))
-    return not present.isdisjoint(stored(add))
-
-
-def _miscounted(key: _Key) -> Verdict | None:
+def _miscounted(key: KeyHistory) -> Verdict | None:
     """Return the verdict on a counter whose final read lacks acknowledged changes."""
     tally = CounterBounds(key.counts)
     decrements = any(count.f == "decrement" for count in key.counts)
@@ -319,18 +231,8 @@ def _first_loss(losses: Sequence[_Loss]) -> tuple[str, str]:
     return lines[lost.index(min(write.index for write in losses[0].lost))], lines[len(lost)]
 
 
-def _witness(losses: Sequence[_Loss]) -> Witness:
-    """Choose the last lost write, because the fewest faults lie between it and its loss."""
-    pairs = [(write, loss) for loss in losses for write in loss.lost]
-    write, loss = max(pairs, key=lambda pair: pair[0].invoked)
-    return replace(
-        witness_of(write, (each for each, _ in pairs)),
-        call=f"client {write.process} {action(write)}",
-        found=[_Loss([write], loss.read).describe_read()],
-        until=loss.read.completed,
-        read_at=loss.read.invoked,
-        is_loss=True,
-    )
+def count_text(lost: int, acknowledged: int) -> str:
+    return f"{lost:,} of {plural(acknowledged, 'acknowledged write')}"
 
 
 def _lost(by_key: Sequence[Sequence[_Loss]], acknowledged: int) -> Verdict:
@@ -341,11 +243,10 @@ def _lost(by_key: Sequence[Sequence[_Loss]], acknowledged: int) -> Verdict:
     evidence = [line for key_losses in by_key for line in _describe_losses(key_losses)]
     return Verdict(
         Result.FAILED,
-        f"{count:,} of {plural(acknowledged, 'acknowledged write')} lost",
+        f"{count_text(count, acknowledged)} lost",
         wanted=_EXPECTATION,
         evidence=truncate_evidence(evidence),
         symptom=LOST,
-        witness=_witness(losses),
         data={
             "acknowledged": acknowledged,
             "lost": count,

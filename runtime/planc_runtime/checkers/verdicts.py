@@ -20,6 +20,9 @@ UNTESTED = "untested"
 description of what was checked.
 """
 
+ANY_VIOLATION = "any_violation"
+"""The option of a caller that needs only the result, and not the earliest violation."""
+
 
 def passed(wanted: str, measured: str, **data: Any) -> Verdict:
     return Verdict(Result.PASSED, measured, wanted=wanted, data=data)

@@ -41,7 +41,7 @@ def witness_of(operation: Operation, affected: Iterable[Operation] = ()) -> Witn
 
 
 def at_edge_of_loss(
-    lost: Sequence[Operation], intact: Iterable[Operation], seen: float
+    lost: Sequence[Operation], intact: Iterable[Operation], seen: float, pending: float = _PENDING
 ) -> tuple[Operation, Witness]:
     """Choose among the first lost operations that no intact one separates.
 
@@ -53,5 +53,5 @@ def at_edge_of_loss(
     resumed = min((each for each in times if each > first.invoked), default=seen)
     last = next((each for each in reversed(lost) if each.invoked <= resumed), first)
     chosen = first if any(each < first.invoked for each in times) else last
-    span, until = (first.invoked, last.invoked), min(seen, resumed + _PENDING)
+    span, until = (first.invoked, last.invoked), min(seen, resumed + pending)
     return chosen, replace(witness_of(chosen, lost), span=span, until=until, is_loss=True)

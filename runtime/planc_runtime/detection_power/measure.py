@@ -13,7 +13,7 @@ from typing import Any
 from planc_host.startup_tuning import CollectionsPaused
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.realtime_order import invocation
-from planc_runtime.checkers.verdicts import UNTESTED
+from planc_runtime.checkers.verdicts import ANY_VIOLATION, UNTESTED
 from planc_runtime.detection_power.anomaly_types import (
     AnomalyGenerator,
     InjectedAnomaly,
@@ -157,7 +157,7 @@ def detects(
     """Return whether a checker fails on an anomaly. An inconclusive verdict is not a detection."""
     latest = {operation.index: operation for operation in anomaly.operations}
     history = History([latest[index] for index in sorted(latest)])
-    merged = {**options, **anomaly.options}
+    merged = {**options, **anomaly.options, ANY_VIOLATION: True}
     if name in _WITHOUT_EVIDENCE:
         return _WITHOUT_EVIDENCE[name](history, merged, budget)
     return HISTORY_CHECKS[name](history, options=merged, budget=budget).result is Result.FAILED

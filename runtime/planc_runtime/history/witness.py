@@ -1,8 +1,38 @@
-"""The one operation with which a failure is explained, and what contradicts it."""
+"""The account of a violation: one operation, the answers about it, and what the replicas hold."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from enum import StrEnum
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    text: str
+    """The read with its result, its time and its node."""
+    at: float
+
+
+class Holding(StrEnum):
+    """What a node's last answer says about an acknowledged write."""
+
+    HAS = "has"
+    LACKS = "lacks"
+    REPLACED = "replaced"
+    """A later write or removal explains the answer."""
+    SILENT = "silent"
+
+
+@dataclass(frozen=True, slots=True)
+class Replica:
+    node: str
+    holding: Holding
+    value: str = ""
+    """The value of its last answer. That of a collection is left out."""
+    was_wrong: bool = False
+    """Whether any of its answers lacked the write."""
+    kept_it: bool = False
+    """Whether it gave a right answer while another one was wrong, or returned the write later."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -17,15 +47,31 @@ class Witness:
     outcome: str
     """How it ended: "acknowledged"."""
     found: list[str] = field(default_factory=list)
-    """The observations that contradict it."""
+    """The observations that contradict it, beginning with the first wrong answer."""
     since: float | None = None
-    """The time from which a fault may have done the harm, if that is not `sent`."""
+    """The time at which the data was last known to be right, if that is not `sent`."""
     until: float | None = None
-    """The time by which the harm was done, if that is after the response."""
+    """The time by which the harm was probably done, if that is after the response."""
     read_at: float | None = None
-    """The start of the contradicting operation, if a fault may have affected that as well."""
+    """The start of the first wrong answer, if that is an operation of the history."""
     span: tuple[float, float] | None = None
     """The starts of the first and the last of the operations that were lost in a row with it."""
     is_loss: bool = False
     affected: list[float] = field(default_factory=list)
     """The start times of the operations in the violation, by which two checks recognize one."""
+    last_right: Answer | None = None
+    """The last right read. Without one, the acknowledgement is the last right answer."""
+    replicas: list[Replica] = field(default_factory=list)
+    is_never_read_back: bool = False
+    """Whether no read of any key returned what was written, which casts doubt on the client."""
+
+    @property
+    def right_at(self) -> float:
+        """The time from which a fault may have done the harm."""
+        return self.sent if self.since is None else self.since
+
+    @property
+    def wrong_at(self) -> float:
+        """The time by which the harm was certainly done."""
+        times = (self.sent, self.answered, self.until, self.read_at)
+        return max(each for each in times if each is not None)

@@ -50,7 +50,7 @@ class Story(Record):
     """The database statements of overlapping requests."""
     faults: list[StoryFault] = Field(default_factory=list)
     other_faults: int = 0
-    """The number of further faults between the operation and what was found."""
+    """The number of further faults between the last right answer and the first wrong one."""
     found: list[str] = Field(default_factory=list)
     logs: list[str] = Field(default_factory=list)
     notes: list[str] = Field(default_factory=list)
@@ -71,4 +71,4 @@ class Story(Record):
         if own.sent in others.affected or others.sent in own.affected:
             return True
         faults = [[each.start for each in story.faults if each.destroys] for story in (self, other)]
-        return own.is_loss and others.is_loss and bool(faults[0]) and faults[0] == faults[1]
+        return own.is_loss and others.is_loss and not set(faults[0]).isdisjoint(faults[1])

@@ -16,7 +16,7 @@ from planc_runtime.history.operation_kinds import SUBSCRIBERS
 from planc_runtime.history.verdict import Result
 from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import Exchange
-from planc_runtime.results import story_faults
+from planc_runtime.results import fault_selection
 from planc_runtime.results.property_definitions import meaning
 from planc_runtime.results.story import EVIDENCE_LINES, WITHOUT_SERVICE, Story
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary
@@ -36,36 +36,36 @@ def story_of(
     """Tell a result that is no pass, given the faults of its run and the errors of its loads."""
     if failure.kind is ResultKind.RACE:
         return _race(failure)
-    faults = story_faults.disturbances(faults)
+    faults = fault_selection.disturbances(faults)
     witness = failure.witness or _witness_in(failure)
-    chosen = _faults(failure, witness, faults) if failure.result is not Result.INCONCLUSIVE else []
-    story = Story(
+    is_undecided = failure.result is Result.INCONCLUSIVE and not witness
+    chosen = [] if is_undecided else _faults(failure, witness, faults)
+    between = fault_selection.between_answers(witness, faults) if witness else chosen
+    rollbacks = [line for each in chosen if each in between for line in each.describe_rollback()]
+    return Story(
         line=failure.line,
         promise=failure.text,
         measured=_measured(failure),
         wanted=meaning(failure.text) or ("" if witness else _wanted(failure)),
         witness=witness,
         exchanges=[] if witness else _exchanges(failure, errors),
-        faults=story_faults.for_story(chosen),
+        faults=fault_selection.for_story(chosen),
         found=witness.found if witness else _evidence(failure),
-        notes=[line for each in chosen for line in each.describe_rollback()][:_ROLLBACKS],
+        other_faults=sum(each not in chosen for each in between),
+        notes=rollbacks[:_ROLLBACKS],
     )
-    if witness and witness.read_at is not None:
-        between = story_faults.overlapping(faults, witness.sent, witness.read_at)
-        story.other_faults = sum(each not in chosen for each in between)
-    return story
 
 
 def _faults(
     failure: ExpectationSummary, witness: Witness | None, faults: Sequence[FaultSummary]
 ) -> list[FaultSummary]:
     if failure.kind is ResultKind.UNEXPECTED_EXIT and failure.at is not None:
-        return story_faults.before_exit(faults, failure.data.get(NODE, ""), failure.at)
+        return fault_selection.before_exit(faults, failure.data.get(NODE, ""), failure.at)
     if witness:
-        return story_faults.touching(witness, faults)
+        return fault_selection.suspects(witness, faults)
     if period := period_of(failure):
-        return story_faults.at_onset(faults, *period)
-    return story_faults.preceding(faults, inf if failure.at is None else failure.at)
+        return fault_selection.at_onset(faults, *period)
+    return fault_selection.preceding(faults, inf if failure.at is None else failure.at)
 
 
 def period_of(failure: ExpectationSummary) -> tuple[float, float] | None:
@@ -134,7 +134,10 @@ def _counterexample(failure: ExpectationSummary) -> Mapping[str, Any]:
 
 
 def _witness_in(failure: ExpectationSummary) -> Witness | None:
-    """Return the earlier of two conflicting operations, or else the one that is blamed."""
+    """Return the account of a check that has stored only a counterexample.
+
+    It begins with the earlier of two conflicting operations, or else with the one that is blamed.
+    """
     proof = _counterexample(failure)
     operations = proof.get("operations", [])
     culprit = next((each for each in operations if each.get("culprit")), None)
@@ -158,6 +161,7 @@ def _witness_in(failure: ExpectationSummary) -> Witness | None:
         answered=first.get("end"),
         outcome=_OUTCOMES.get(first.get("outcome"), "answered"),
         found=_found(last) if against else evidence,
+        since=None if against else min(each["start"] for each in operations),
         until=until,
         read_at=last["start"] if against else None,
         is_loss=is_lost or (against is first and not proof.get("omitted") and len(others) == 1),

@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 from tests.runtime.report.conftest import failed
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
+from planc_runtime.checkers.account.builder import with_account
 from planc_runtime.history import Operation, Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary
@@ -33,19 +34,19 @@ def late(f: str, *args: Any, after: float = 0.0, **fields: Any) -> Operation:
 
 KEYS = range(300)
 CASES = {
-    # The reads come in the opposite order, so the one that matters is the last of 300.
+    # Nothing has survived, so the last write is the nearest to the loss.
     "many lost writes": Case(
         "no-acknowledged-write-lost",
         [early("write", f"k{n}", n, at=1 + n / 100) for n in KEYS]
         + [late("final_read", f"k{n}", after=300 - n) for n in KEYS],
-        "wrote k0 = 0",
-        "read k0 = nothing",
+        "wrote k299 = 299",
+        "k299 = nothing",
     ),
     "lost increment": Case(
         "no-acknowledged-write-lost",
         [early("increment", "c", 2), late("final_read", "c", value=1)],
         "increment(c, 2)",
-        "read c = 1",
+        "c = 1",
     ),
     "wrong count": Case(
         "counter-total",
@@ -67,8 +68,8 @@ CASES = {
             late("final_read", "b", value=[]),
             late("final_read", "a", value=[], after=1),
         ],
-        "add(a, 1)",
-        "read a = []",
+        "add(b, 2)",
+        "b = []",
     ),
     "duplicated row": Case(
         "set-total",
@@ -109,9 +110,15 @@ def fault(name: str, start: float) -> FaultSummary:
     return FaultSummary(name=name, start=start, end=start + 1, hold=InjectionStatus.INSTALLED)
 
 
-def failure(case: Case, *faults: FaultSummary) -> dict[str, Any]:
-    """Return the summary fields of a scenario that the real checker fails."""
-    verdict = HISTORY_CHECKS[case.check](history(*case.operations), options={}, budget=Budget())
+def failure(case: Case, *faults: FaultSummary, has_account: bool = True) -> dict[str, Any]:
+    """Return the summary fields of a scenario that the real checker fails.
+
+    Early releases stored the counterexample, but no account.
+    """
+    recorded = history(*case.operations)
+    verdict = HISTORY_CHECKS[case.check](recorded, options={}, budget=Budget())
+    if has_account:
+        verdict = with_account(case.check, verdict, recorded)
     assert verdict.result is Result.FAILED
     expectation = ExpectationSummary(
         line="first.plan:34",
@@ -121,5 +128,6 @@ def failure(case: Case, *faults: FaultSummary) -> dict[str, Any]:
         wanted=verdict.wanted,
         evidence=list(verdict.evidence),
         data=dict(verdict.data),
+        witness=verdict.witness,
     )
     return failed(expectations=[expectation], faults=list(faults))

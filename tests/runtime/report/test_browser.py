@@ -203,9 +203,9 @@ def first_screen(page: Any, path: Path) -> list[str]:
 
 
 def test_the_first_screen_of_a_real_run_shows_the_conflict(page: Any, found: Path) -> None:
-    write, *_, read = first_screen(page, found)
-    assert write.startswith("wrote ")
-    assert read.startswith("read ")
+    right, *_, wrong = first_screen(page, found)
+    assert right.startswith("client ")
+    assert wrong.endswith("the first wrong answer")
 
 
 def test_the_first_screen_shows_every_kind_of_conflict(browser: Any, tmp_path: Path) -> None:
@@ -216,8 +216,8 @@ def test_the_first_screen_shows_every_kind_of_conflict(browser: Any, tmp_path: P
         scenario.write(tmp_path / scenario.plan / "scenarios" / "test_it")
     assemble(tmp_path)
     for number, case in enumerate(CASES.values()):
-        shown = first_screen(page, tmp_path / f"p{number}/index.html")
-        assert shown == [case.first, "crash n1", case.last]
+        first, between, last = first_screen(page, tmp_path / f"p{number}/index.html")
+        assert (case.first in first, between, case.last in last) == (True, "crash n1", True)
     page.close()
 
 

@@ -19,12 +19,13 @@ from planc_runtime.checkers.cross_service.appearances import (
 from planc_runtime.checkers.cross_service.evidence import operation_line
 from planc_runtime.checkers.cross_service.id_shapes import similar_rows
 from planc_runtime.checkers.cross_service.repeats_across_restarts import repeats_across, unspanned
+from planc_runtime.checkers.cross_service.row_values import Normalizer
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.operation_formatting import plural, value_text
 from planc_runtime.checkers.witnesses import at_edge_of_loss, witness_of
 from planc_runtime.history.operation import Outcome
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
-from planc_runtime.history.witness import Witness
+from planc_runtime.history.witness import Answer, Holding, Replica, Witness
 from planc_vocabulary.excuses import SLOW_READ_BACK
 from planc_vocabulary.result_kinds import DUPLICATED, UNREADABLE, ResultKind
 
@@ -58,7 +59,8 @@ def appearance_verdict(
     """
     findings = check_appearances(requests, snapshots, rule)
     if findings.violations or (findings.unexplained and rule.nothing_else):
-        return replace(_failure(findings, rule, faults), witness=_witness(findings, requests, rule))
+        witness = _witness(findings, requests, snapshots, rule)
+        return replace(_failure(findings, rule, faults), witness=witness)
     if doubt := _doubt(findings, requests, snapshots, rule, faults, error):
         kind = ResultKind.CHECK if findings.required else ResultKind.VACUOUS
         cause = {UNREADABLE: True} if error and not snapshots else {}
@@ -173,7 +175,9 @@ def _failure(findings: Findings, rule: Rule, faults: Sequence[FaultWindow]) -> V
     return verdict.leading_with([each] for each in examples)
 
 
-def _witness(findings: Findings, requests: Sequence[Request], rule: Rule) -> Witness | None:
+def _witness(
+    findings: Findings, requests: Sequence[Request], snapshots: Sequence[Snapshot], rule: Rule
+) -> Witness | None:
     """Choose one operation of the first kind of violation."""
     if not findings.violations:
         return None
@@ -191,9 +195,11 @@ def _witness(findings: Findings, requests: Sequence[Request], rule: Rule) -> Wit
         operation, witness = at_edge_of_loss(harmed, intact, seen)
         violation = next(found for each, found in pairs if each is operation)
         if violation.last_seen is not None and not violation.count:
-            witness = replace(
-                witness, span=None, since=violation.last_seen, until=violation.snapshot.ended
-            )
+            since, until = violation.last_seen, violation.snapshot.ended
+            right = Answer(f"the query returned its row at {since:.3f} s", since)
+            witness = replace(witness, span=None, since=since, until=until, last_right=right)
+        if kind == "missing":
+            witness = replace(witness, replicas=_replicas(violation, snapshots))
     else:
         witness = replace(witness_of(operation, harmed), until=seen)
     found = [f"{_seen(violation)} for the id {value_text(violation.requests[0].id)}"]
@@ -202,6 +208,22 @@ def _witness(findings: Findings, requests: Sequence[Request], rule: Rule) -> Wit
     if findings.other_rows and not findings.found:
         found.append(f"{_other_rows(findings)}; check that the query returns the id after `by`")
     return replace(witness, found=found)
+
+
+def _replicas(missing: Violation, snapshots: Sequence[Snapshot]) -> list[Replica]:
+    """Return which nodes have the row at last, if the query names several."""
+    latest = {each.node: each.ids for each in snapshots if each.node}
+    if len(latest) < 2 or missing.count:
+        return []
+    wanted, normalizer = missing.requests[0].id, Normalizer()
+    normalizer.learn([wanted, *(row for ids in latest.values() for row in ids)])
+    replicas = []
+    for node, ids in latest.items():
+        has_row = normalizer.key(wanted) in map(normalizer.key, ids)
+        holding = Holding.HAS if has_row else Holding.LACKS
+        was_wrong = not has_row or node == missing.snapshot.node
+        replicas.append(Replica(node, holding, was_wrong=was_wrong, kept_it=has_row))
+    return replicas
 
 
 def _counterexample(violations: Sequence[Violation]) -> dict[str, Any]:

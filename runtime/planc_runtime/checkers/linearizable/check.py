@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
 from planc_runtime.checkers.linearizable.call_record import Call
-from planc_runtime.checkers.linearizable.culprit_selection import with_culprit
+from planc_runtime.checkers.linearizable.earliest_violation import calls_until, earliest_violation
 from planc_runtime.checkers.linearizable.fastpath.check import ProvenObjects, run_fast_path
 from planc_runtime.checkers.linearizable.minimize import violation_of
 from planc_runtime.checkers.linearizable.models import Model, ModelFailed
@@ -25,7 +26,14 @@ from planc_runtime.checkers.linearizable.vacuous_history_detection import (
     vacuity_reason,
     without_initial_state_reads,
 )
-from planc_runtime.checkers.verdicts import UNTESTED, inconclusive, passed, vacuous, violated
+from planc_runtime.checkers.verdicts import (
+    ANY_VIOLATION,
+    UNTESTED,
+    inconclusive,
+    passed,
+    vacuous,
+    violated,
+)
 from planc_runtime.history import History, Outcome, Verdict
 from planc_vocabulary.phrases import plural
 
@@ -38,7 +46,7 @@ def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget
     The option `model` is a name in MODELS or a function `(state, operation) -> state`. By default
     the names of the operations select the model. The option `initial` is the initial state of each
     object. Failed operations are ignored. An operation with an unknown outcome may take effect at
-    any time after its invocation, or never.
+    any time after its invocation, or never. A failure reports the earliest wrong answer.
     """
     first = options.get("initial") is not None
     proven = ProvenObjects(history) if first else run_fast_path(history, options)
@@ -51,29 +59,17 @@ def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget
     if not certain:
         return _nothing_certain(history)
     undecided: list[str] = []
-    for model, calls in objects.values():
+    unchecked = iter(objects.values())
+    for model, calls in unchecked:
         try:
             result = check_object(model, calls, budget)
         except ModelFailed as error:
             return inconclusive(_WANTED, str(error))
         if isinstance(result, Violation):
-            result = with_culprit(model, result, budget)
-            if result.unwritten is not None:
-                from planc_runtime.checkers.linearizable.failed_writes import with_failed_write
-
-                result = with_failed_write(model, result, history)
-            culprits = {result.culprit.operation.index} if result.culprit is not None else None
-            proof = [call.operation for call in result.calls if not call.synthetic]
-            against = result.against
-            newer = None if against is None or against.synthetic else against.operation
-            return violated(
-                _WANTED,
-                result.reason,
-                proof,
-                culprits=culprits,
-                against=newer,
-                symptom=result.symptom,
-            )
+            if not options.get(ANY_VIOLATION):
+                result = earliest_violation(model, calls, result, budget)
+                model, result = _earliest_of_all(model, result, unchecked, budget)
+            return _failure(model, result, history)
         if isinstance(result, Undecided):
             undecided.append(result.reason)
     kinds = {model.name for model, _ in objects.values()} | (
@@ -91,6 +87,39 @@ def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget
         return vacuous(_WANTED, f"{untested}: {summary}", **{UNTESTED: summary})
     data = {"objects": count, "states": budget.spent}
     return passed(_WANTED, f"{counted} can be ordered", checked=certain, **data)
+
+
+def _earliest_of_all(
+    model: Model, found: Violation, others: Iterable[tuple[Model, list[Call]]], budget: Budget
+) -> tuple[Model, Violation]:
+    """Return the violation of another object if that one gave a wrong answer sooner."""
+    for other, calls in others:
+        assert found.culprit is not None
+        if not (earlier := calls_until(other, calls, found.culprit.end)):
+            continue
+        with suppress(ModelFailed):
+            if isinstance(result := check_object(other, earlier, budget), Violation):
+                # The whole history explains more, because it has the results of pending calls.
+                whole = check_object(other, calls, budget)
+                result = whole if isinstance(whole, Violation) else result
+                model, found = other, earliest_violation(other, calls, result, budget)
+    return model, found
+
+
+def _failure(model: Model, found: Violation, history: History) -> Verdict:
+    if found.unwritten is not None:
+        from planc_runtime.checkers.linearizable.failed_writes import with_failed_write
+
+        found = with_failed_write(model, found, history)
+    against = found.against
+    return violated(
+        _WANTED,
+        found.reason,
+        [call.operation for call in found.calls if not call.synthetic],
+        culprits=None if found.culprit is None else {found.culprit.operation.index},
+        against=None if against is None or against.synthetic else against.operation,
+        symptom=found.symptom,
+    )
 
 
 def _nothing_certain(history: History) -> Verdict:

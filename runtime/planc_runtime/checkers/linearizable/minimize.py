@@ -17,18 +17,13 @@ from dataclasses import replace
 from planc_runtime.checkers.budget import Budget, OutOfBudget
 from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.container_models import Lock
-from planc_runtime.checkers.linearizable.culprit_selection import (
-    find_culprit,
-    held_twice,
-    weaken,
-    with_culprit,
-)
 from planc_runtime.checkers.linearizable.lease_model import Lease
 from planc_runtime.checkers.linearizable.models import Model, Register, refused, written_value
 from planc_runtime.checkers.linearizable.result import Violation
 from planc_runtime.checkers.linearizable.search.search import Refutation, refute_locally, search
-from planc_runtime.checkers.operation_formatting import action, seconds
+from planc_runtime.checkers.operation_formatting import action, seconds, value_text
 from planc_runtime.checkers.realtime_order import NEVER
+from planc_runtime.history import Outcome
 
 _STATES = 300_000
 """The state budget for all shrinking trials together."""
@@ -55,14 +50,14 @@ def violation_of(
         return smallest_violation(model, calls, stuck.call, budget)
     remaining = shrink(stuck.model, cut_after(stuck.model, stuck.calls, stuck.call), budget)
     if lock:
-        return held_twice(remaining) or _explained(stuck.model, remaining, budget)
+        return _held_twice(remaining) or _explained(stuck.model, remaining)
     last = max((call for call in remaining if call.certain), key=lambda call: call.end)
     whole = _with_writers(calls, remaining, last)
     if len(whole) <= _LONG:
         return smallest_violation(model, whole, last, budget)
     since = min(call.start for call in remaining if call.certain)
     suffix = f", whatever the state was at {seconds(since[0])} s"
-    return _explained(stuck.model, remaining, budget, suffix)
+    return _explained(stuck.model, remaining, suffix)
 
 
 def _with_writers(calls: Sequence[Call], remaining: Sequence[Call], last: Call) -> list[Call]:
@@ -83,21 +78,41 @@ def smallest_violation(
 ) -> Violation:
     """Return a violation from which no call can be removed, as far as the budget allows."""
     budget = budget or Budget()
-    return _explained(model, shrink(model, cut_after(model, calls, stuck), budget), budget)
+    return _explained(model, shrink(model, cut_after(model, calls, stuck), budget))
 
 
-def _explained(
-    model: Model, remaining: Sequence[Call], budget: Budget, suffix: str = ""
-) -> Violation:
-    culprit = find_culprit(model, remaining, budget)
-    assert culprit is not None, "a history with only indeterminate calls is linearizable"
+def _explained(model: Model, remaining: Sequence[Call], suffix: str = "") -> Violation:
+    # The calls are cut off after the one at which the search got stuck.
+    culprit = max((call for call in remaining if call.certain), key=lambda call: call.end)
     subject = f"client {culprit.operation.process} {action(culprit.operation)}"
     reason = (
         f"no order of the other operations explains that {subject} by {seconds(culprit.end[0])} "
         f"s{suffix}"
     )
     proof = [call for call in remaining if call.answered or isinstance(model, Register)]
-    return with_culprit(model, Violation(reason, proof, culprit), budget)
+    return Violation(reason, proof, culprit)
+
+
+def weaken(call: Call) -> Call:
+    """Return an indeterminate copy of a call: it may not have taken effect, and has no result."""
+    indeterminate = replace(call.operation, outcome=Outcome.UNKNOWN, value=None)
+    return replace(
+        call, operation=indeterminate, certain=False, answered=False, end=NEVER, value=None
+    )
+
+
+def _held_twice(calls: Sequence[Call]) -> Violation | None:
+    """Return the violation for a lock that was granted twice, or None if the calls show another."""
+    shown = sorted((call for call in calls if call.answered), key=lambda call: call.end)
+    if [call.f for call in shown] != ["acquire", "acquire"]:
+        return None
+    first, second = (call.operation for call in shown)
+    lock = value_text(first.args[0]) if first.args else "the lock"
+    reason = (
+        f"client {second.process} acquired {lock} by {seconds(shown[1].end[0])} s, although "
+        f"client {first.process} had held it since {seconds(shown[0].end[0])} s at the latest"
+    )
+    return Violation(reason, shown, shown[1])
 
 
 def shrink(model: Model, remaining: list[Call], budget: Budget | None = None) -> list[Call]:

@@ -246,19 +246,23 @@ class FinalReads:
     def _call_readers(self) -> Iterator[tuple[KeyReader, list[Arguments]]]:
         """Yield a reader for each client and the keys that it changed, if there was no load."""
         if not self.phases.workloads:
-            for cluster, call_history in self.oplog.call_histories.items():
-                written: dict[Client, dict[Hashable, Arguments]] = {}
-                for call, client in zip(
-                    map(normalize_operation, call_history.history),
-                    call_history.clients,
-                    strict=True,
-                ):
-                    if call.f in _VERIFIABLE and keyed_read(client):
-                        written.setdefault(client, {})[canonical(call.key)] = (call.key,)
-                for client, keys in written.items():
-                    stream = ("final reads", client.name)
-                    reader = self._reader_on(cluster, client, self.oplog.history, stream)
-                    yield reader, list(keys.values())
+            yield from self.readers_of_calls()
+
+    def readers_of_calls(self) -> Iterator[tuple[KeyReader, list[Arguments]]]:
+        """Yield a reader for each client of calls, with the arguments for the changed keys."""
+        for cluster, call_history in self.oplog.call_histories.items():
+            written: dict[Client, dict[Hashable, Arguments]] = {}
+            for call, client in zip(
+                map(normalize_operation, call_history.history),
+                call_history.clients,
+                strict=True,
+            ):
+                if call.f in _VERIFIABLE and keyed_read(client):
+                    written.setdefault(client, {})[canonical(call.key)] = (call.key,)
+            for client, keys in written.items():
+                stream = ("final reads", client.name)
+                reader = self._reader_on(cluster, client, self.oplog.history, stream)
+                yield reader, list(keys.values())
 
     def _void_reserved_reads(self, workload: Workload) -> None:
         """Void the final reads of reserved keys where the store has never held any undeclared key.

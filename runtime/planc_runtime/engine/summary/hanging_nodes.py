@@ -9,7 +9,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.state.run_notes import SILENT_NODES
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.results.story_faults import disturbances, overlapping
+from planc_runtime.results.fault_selection import disturbances, overlapping
 from planc_runtime.results.summary import ScenarioSummary
 
 _LAST_REQUESTS = 3

@@ -23,12 +23,17 @@ def run_checker(
     *,
     measures_power: bool = True,
 ) -> Verdict:
-    """Return the verdict of a checker, with its power if it passed."""
+    """Return the verdict of a checker, with its power if it passed, or else with its account."""
     if name not in HISTORY_CHECKS:
         return Verdict(Result.INCONCLUSIVE, f"planc has no checker for {name} yet", name)
     if not len(history):
         return vacuous(name, "no operation was attempted")
     verdict = HISTORY_CHECKS[name](history, options=options, budget=Budget())
+    if verdict.result is Result.FAILED:
+        # A run that passes does not pay for this import.
+        from planc_runtime.checkers.account.builder import with_account
+
+        return with_account(name, verdict, history)
     if config.options.verdict_only or not measures_power:
         return verdict
     rng = config.rng("power", name)

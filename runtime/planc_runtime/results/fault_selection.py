@@ -1,4 +1,4 @@
-"""Selection of the faults that touched an operation or preceded a failure.
+"""Selection of the faults between a right answer and a wrong one, or before a failure.
 
 The selection goes by time and by what a kind of fault can do. It proves no cause.
 """
@@ -39,34 +39,29 @@ def overlapping(faults: Faults, start: float, end: float) -> list[FaultSummary]:
     return [each for each in faults if each.start <= end and start <= _end(each)]
 
 
-def touching(witness: Witness, faults: Faults) -> list[FaultSummary]:
-    """Return the faults during an operation, and those that may have undone it afterwards."""
-    start = witness.sent if witness.since is None else witness.since
-    end = max(start, witness.answered or witness.sent)
-    later = [each for each in faults if end < each.start <= (witness.until or end)]
-    chosen = overlapping(faults, start, end)[-_SHOWN:]
-    if witness.read_at is not None:
-        chosen += later if len(later) <= _SHOWN else []
-        chosen += overlapping(faults, witness.read_at, witness.until or witness.read_at)[-_SHOWN:]
-    chosen += [each for each in later[:1] if each.start <= end + _NEAR]
-    if not chosen:
-        chosen += overlapping(faults, start - _NEAR, start)[-1:]
-    # A pause or a partition only lets work pile up. What loses it is the crash that follows.
-    for each in _destructive(witness, faults, later):
-        chosen += [each, *overlapping(later, each.start, each.start)[-_SHOWN:]]
-    chosen = chosen or later[-_SHOWN:] or preceding(faults, start)
-    return [each for each in faults if each in chosen]
+def between_answers(witness: Witness, faults: Faults) -> list[FaultSummary]:
+    """Return the faults between the last right answer and the first wrong one."""
+    return overlapping(faults, witness.right_at, witness.wrong_at)
 
 
-def _destructive(witness: Witness, faults: Faults, later: Faults) -> list[FaultSummary]:
-    """Return the next fault that can destroy data, and any that can destroy more than it."""
-    suspects = [each for each in later if _harm(each)]
-    found = suspects[:1]
-    if witness.span:
-        first, last = witness.span
-        found += [each for each in suspects if each.start >= last][:1]
-        suspects = [each for each in faults if _harm(each) and first <= each.start <= last]
-    return [*found, max([*found, *suspects], key=_harm)] if found else []
+def suspects(witness: Witness, faults: Faults) -> list[FaultSummary]:
+    """Return a few of the faults between the two answers, or else the last one before them."""
+    between = between_answers(witness, faults)
+    if not between:
+        return [each for each in faults if each.start <= witness.right_at][-1:]
+    if len(between) <= _SHOWN:
+        return between
+    until = witness.wrong_at if witness.until is None else witness.until
+    likely = [each for each in between if each.start <= until] or between
+    answered = witness.answered or witness.sent
+    chosen = [
+        *overlapping(likely, witness.sent, answered)[-2:],
+        *[each for each in likely if each.start > answered][:1],
+        # A pause or a partition only lets work pile up. What loses it is the crash that follows.
+        *[each for each in [max(likely, key=_harm)] if _harm(each)],
+        *overlapping(likely, until - _NEAR, until)[-1:],
+    ]
+    return [each for each in likely if each in chosen] or likely[-_SHOWN:]
 
 
 def at_onset(faults: Faults, start: float, end: float) -> list[FaultSummary]:

@@ -1,0 +1,209 @@
+"""Builder of the account of a failed check: its last right answer and its first wrong one."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, replace
+from itertools import islice
+
+from planc_runtime.checkers.account.expected_data import ExpectedData, expected_data, missed_by
+from planc_runtime.checkers.key_histories import key_histories
+from planc_runtime.checkers.message_history_extraction import TAKES, channels
+from planc_runtime.checkers.operation_formatting import action, describe
+from planc_runtime.checkers.realtime_order import completion, invocation, precedes
+from planc_runtime.checkers.single_steps import as_single_steps
+from planc_runtime.checkers.witnesses import at_edge_of_loss, witness_of
+from planc_runtime.history import History, Operation, Verdict
+from planc_runtime.history.normalize import normalize_history
+from planc_runtime.history.witness import Answer, Witness
+from planc_vocabulary.final_read_properties import OF_FINAL_STATE
+
+_LAG = 1.0
+"""A check of the final state allows replicas to lag. So a node that has never returned a write may
+miss it for this many seconds before its answer counts as the first wrong one."""
+_SAMPLE = 20
+"""So many values of a key show whether the client reads what it has written."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Miss:
+    """A read that lacks acknowledged writes."""
+
+    data: ExpectedData
+    read: Operation
+    writes: Sequence[Operation]
+
+
+def with_account(prop: str, verdict: Verdict, history: History) -> Verdict:
+    """Add the account to a failure in which a read lacks an acknowledged write.
+
+    The account of any other violation has the operations of its counterexample.
+    """
+    proof = verdict.data.get("evidence")
+    if not proof or (prop != "linearizable" and prop not in OF_FINAL_STATE):
+        return verdict
+    history = as_single_steps(normalize_history(history))
+    if any(each.f in TAKES for each in history):
+        witness = _of_lost_message(history) if verdict.data.get("lost") else None
+        return replace(verdict, witness=witness)
+    keys = data_of_keys(history)
+    if prop == "linearizable":
+        culprits = {each["id"] for each in proof["operations"] if each["culprit"]}
+        witness = _of_invalid_read(keys, culprits, proof["against"], history)
+    else:
+        witness = _of_lasting_loss(keys, {*verdict.data["operations"], proof["against"]})
+    if witness and not any(map(_is_read_back, keys)):
+        witness = replace(witness, is_never_read_back=True)
+    return replace(verdict, witness=witness)
+
+
+def data_of_keys(history: History) -> list[ExpectedData]:
+    return [data for key in key_histories(history).values() if (data := expected_data(key))]
+
+
+def request_text(write: Operation) -> str:
+    return f"client {write.process} {action(write)}"
+
+
+def _misses(keys: Sequence[ExpectedData], reads: Collection[int | None]) -> Iterator[_Miss]:
+    for data in keys:
+        for read in data.reads:
+            if read.index in reads and (writes := missed_by(data, read)):
+                yield _Miss(data, read, writes)
+
+
+def _of_invalid_read(
+    keys: Sequence[ExpectedData], culprits: set[int], against: int | None, history: History
+) -> Witness | None:
+    """The checker has already chosen the earliest wrong answer."""
+    miss = next(_misses(keys, culprits), None)
+    if miss is None:
+        return None
+    if any(each.index == against and not precedes(each, miss.read) for each in history):
+        return None  # It has returned a write that failed, or that had not begun.
+    named = (each for each in miss.writes if each.index == against)
+    write = next(named, None) or max(miss.writes, key=invocation)
+    return _account(miss.data, write, miss.read, witness_of(write, miss.writes))
+
+
+def _of_lasting_loss(keys: Sequence[ExpectedData], proof: Collection[int | None]) -> Witness | None:
+    misses = list(_misses(keys, proof))
+    if not misses:
+        return None
+    by_key: dict[int, list[_Miss]] = {}
+    for miss in misses:
+        by_key.setdefault(id(miss.data), []).append(miss)
+    # Each of a register's writes is lost with the last one, which is the nearest to the loss.
+    lost = {id(write): (write, miss) for miss in misses for write in _distinct(miss)}
+    onsets = [_onset(each) for each in by_key.values()]
+    if seen_early := [each for each in onsets if each.read.f != "final_read"]:
+        first = min(seen_early, key=lambda each: completion(each.read))
+        write = max(first.writes, key=invocation)
+        harmed = (each for each, _ in lost.values())
+        return _account(first.data, write, first.read, witness_of(write, harmed))
+    # All final reads see the same state, so their order says nothing about the order of the losses.
+    intact = (w for data in keys for w in _read_back_finally(data) if id(w) not in lost)
+    seen = min(each.read.invoked for each in onsets)
+    write, witness = at_edge_of_loss([each for each, _ in lost.values()], intact, seen, pending=0)
+    data = lost[id(write)][1].data
+    return _account(data, write, _first_wrong(data, write, by_key[id(data)]), witness)
+
+
+def _distinct(miss: _Miss) -> Sequence[Operation]:
+    """Return all lost elements of a collection, but only the last write of a single value."""
+    return [max(miss.writes, key=invocation)] if miss.data.value(miss.read) else miss.writes
+
+
+def _onset(misses: Sequence[_Miss]) -> _Miss:
+    """Return the first answer that shows the loss of one key."""
+    data = misses[0].data
+    lost = {id(write): write for miss in misses for write in miss.writes}
+    read = _first_wrong(data, min(lost.values(), key=completion), misses)
+    return _Miss(data, read, [each for each in lost.values() if data.lacks(read, each)])
+
+
+def _first_wrong(data: ExpectedData, write: Operation, misses: Sequence[_Miss]) -> Operation:
+    """Return the first wrong answer after which no node that finally lacks a write had it."""
+    finals = [each.read for each in misses if data.lacks(each.read, write)]
+    final = min(finals, key=completion)
+    nodes = {each.display_node for each in finals}
+    later = [e for e in data.reads if precedes(write, e) and completion(e) <= completion(final)]
+    right = [each for each in later if not data.lacks(each, write)]
+    had_it = {each.display_node for each in right}
+    since = max((e.invoked for e in right if e.display_node in nodes), default=write.invoked)
+    recovered = {each.display_node: each.invoked for each in right}
+    for read in later:
+        node = read.display_node
+        is_lasting = read.invoked > max(since, recovered.get(node, since))
+        may_lag = node not in had_it and read.invoked < completion(write)[0] + _LAG
+        if is_lasting and not may_lag and data.lacks(read, write):
+            return read
+    return final
+
+
+def _account(data: ExpectedData, write: Operation, wrong: Operation, witness: Witness) -> Witness:
+    right = _last_right(data, write, wrong)
+    # A node that still returns an old value was up to date at least until that was written.
+    held = [each.invoked for each in data.changes if data.value(wrong) and data.shows(wrong, each)]
+    known = [each for each in held if each < write.invoked]
+    if right is not None:
+        known.append(right.invoked)
+    first = "" if wrong.f == "final_read" else ", the first wrong answer"
+    is_bounded = witness.span is not None and witness.span[0] < witness.span[1]
+    return replace(
+        witness,
+        call=request_text(write),
+        found=[data.describe(wrong, write) + first],
+        last_right=Answer(data.describe(right, write), right.invoked) if right else None,
+        since=max(known, default=None),
+        until=witness.until if is_bounded else wrong.completed,
+        read_at=wrong.invoked,
+        is_loss=True,
+    )
+
+
+def _last_right(data: ExpectedData, write: Operation, wrong: Operation) -> Operation | None:
+    """Return the last right answer of the nodes that lack the write.
+
+    A right answer of a healthy replica says nothing about when another one fell behind.
+    """
+    since = [each for each in data.reads if completion(each) >= completion(wrong)]
+    healthy = {each.display_node for each in since if data.shows(each, write)}
+    nodes = {each.display_node for each in since if data.lacks(each, write)} - healthy
+    for read in reversed(data.reads):
+        is_own = read.display_node in nodes or read.display_node == wrong.display_node
+        if not (is_own and precedes(read, wrong)):
+            continue
+        if data.shows(read, write) or not missed_by(data, read):
+            # An empty key before its first write shows nothing about the node.
+            return read if any(data.shows(read, each) for each in data.changes) else None
+    return None
+
+
+def _read_back_finally(data: ExpectedData) -> Iterator[Operation]:
+    finals = [each for each in data.reads if each.f == "final_read"] or data.reads
+    return (write for read in finals[-1:] for write in data.changes if data.shows(read, write))
+
+
+def _is_read_back(data: ExpectedData) -> bool:
+    answers = islice((read for read in data.reads if read.value is not None), _SAMPLE)
+    return any(data.shows(read, write) for read in answers for write in data.changes)
+
+
+def _of_lost_message(history: History) -> Witness | None:
+    """A queue cannot be read without changing it, so only its drain shows a loss."""
+    found = channels(history)
+    lost = {id(put): (put, each.drained_by) for each in found for _, put in each.lost()}
+    if not lost:
+        return None
+    intact = (put for each in found for _, put in each.acknowledged() if id(put) not in lost)
+    seen = min(drain.invoked for _, drain in lost.values() if drain)
+    put, witness = at_edge_of_loss([each for each, _ in lost.values()], intact, seen)
+    drain = lost[id(put)][1]
+    assert drain is not None
+    return replace(
+        witness,
+        call=request_text(put),
+        found=[f"it was never delivered: {describe(drain)}"],
+        read_at=drain.invoked,
+    )

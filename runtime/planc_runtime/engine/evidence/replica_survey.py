@@ -1,0 +1,90 @@
+"""The last reads of a failed scenario, which show what each replica holds of a missed write.
+
+They follow all checks and stay out of the history, so they change no verdict and no seed's run.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
+
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.engine.evidence.final_reads import FinalReads
+from planc_runtime.engine.evidence.key_reader import Arguments, KeyReader
+from planc_runtime.engine.task_groups import run_concurrently
+from planc_runtime.history.history import History
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.verdict import Result
+from planc_runtime.history.witness import Replica, Witness
+
+if TYPE_CHECKING:
+    from planc_runtime.results.summary import ExpectationSummary
+
+_SURVEYED = 3
+"""The number of failures for which the replicas are read."""
+_RETRY = 2.0
+"""Seconds for a node that the end of the scenario has only just started."""
+
+
+@dataclass(frozen=True, slots=True)
+class ReplicaSurvey:
+    final_reads: FinalReads
+
+    async def complete_accounts(self) -> None:
+        """Add the replicas to the account of each failure in which a read has missed a write."""
+        results = self.final_reads.recorder.summary.expectations
+        first_of_line = {e.line: e for e in reversed(results) if e.result is Result.FAILED}
+        failed = [e for e in results if first_of_line.get(e.line) is e and e.witness]
+        for failure in failed[:_SURVEYED]:
+            witness = failure.witness
+            if witness and witness.read_at is not None:
+                replicas = await self._replicas(witness, witness.read_at)
+                failure.witness = replace(witness, replicas=replicas)
+                _reword_if_not_lost(failure, replicas)
+
+    async def _replicas(self, witness: Witness, since: float) -> list[Replica]:
+        # A run that passes does not pay for this import.
+        from planc_runtime.checkers.account.replicas import find_write, replicas_of
+
+        oplog = self.final_reads.oplog
+        for history in (oplog.history, *(each.history for each in oplog.call_histories.values())):
+            if (found := find_write(witness, history)) is None:
+                continue
+            data, write = found
+            wrong = next((each for each in data.reads if each.invoked == since), write)
+            if (source := self._reader_of(wrong)) is None:
+                break
+            reader, arguments = source
+            reads = await _ask_each_node(reader, arguments)
+            data, write = find_write(witness, History([*history, *reads])) or found
+            nodes = [reader.cluster_tag.display_name(each.node) for each in reader.endpoints]
+            return replicas_of(data, write, since, nodes)
+        return []
+
+    def _reader_of(self, operation: Operation) -> tuple[KeyReader, Arguments] | None:
+        key = canonical(operation.key)
+        for reader, written in (*self.final_reads.readers(), *self.final_reads.readers_of_calls()):
+            for arguments in written if reader.cluster_tag.name == operation.cluster else ():
+                if canonical(arguments[0] if arguments else None) == key:
+                    return reader, arguments
+        return None
+
+
+async def _ask_each_node(reader: KeyReader, arguments: Arguments) -> list[Operation]:
+    """A node that redirects the read gives no answer of its own."""
+    trial = replace(reader, history=History())
+    await run_concurrently(trial.read([arguments], node, _RETRY) for node in reader.running_nodes)
+    return trial.history.operations
+
+
+def _reword_if_not_lost(failure: ExpectationSummary, replicas: list[Replica]) -> None:
+    """Do not call a write lost while a replica has it."""
+    from planc_runtime.checkers.lost_writes import count_text
+    from planc_runtime.results.account_rows import stale_copy
+
+    counts = failure.data
+    # Only a check of messages also counts duplicates.
+    is_of_writes = "lost" in counts and "duplicated" not in counts
+    if is_of_writes and (stale := stale_copy(replicas)):
+        missing = count_text(counts["lost"], counts["acknowledged"])
+        failure.measured = f"{missing} missing; the first is {stale}"
