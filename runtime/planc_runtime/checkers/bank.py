@@ -17,6 +17,7 @@ from planc_runtime.checkers.operation_formatting import describe, plural
 from planc_runtime.checkers.realtime_order import precedes
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
+from planc_runtime.interfaces.text_conversion import number_text
 from planc_vocabulary.excuses import UNREAD_BALANCE
 from planc_vocabulary.operation_verbs import names_of
 
@@ -45,12 +46,12 @@ def bank_total(history: History, *, options: Mapping[str, Any], budget: Budget) 
             counterexample = (
                 [operation] if "total" in options or operation is first else [first, operation]
             )
-            measured = f"the accounts add up to {found:g}, not to {total:g}"
+            measured = f"the accounts add up to {number_text(found)}, not to {number_text(total)}"
             return violated(
                 expectation, measured, counterexample, culprits={operation.index}, total=total
             )
         if options.get("overdraft") is False and min(balances) < 0:
-            measured = f"an account was overdrawn: it held {min(balances):g}"
+            measured = f"an account was overdrawn: it held {number_text(min(balances))}"
             return violated(expectation, measured, [operation], [describe(operation)], total=total)
     if len(full_reads) < 2 and "total" not in options:
         return inconclusive(
@@ -61,7 +62,8 @@ def bank_total(history: History, *, options: Mapping[str, Any], budget: Budget) 
             expectation, "no transfer succeeded, so the total could not have changed"
         )
     every = "adds" if len(full_reads) == 1 else "all add"
-    measured = f"{plural(len(full_reads), 'read')} of {accounts} accounts {every} up to {total:g}"
+    reads = f"{plural(len(full_reads), 'read')} of {accounts} accounts"
+    measured = f"{reads} {every} up to {number_text(total)}"
     verdict = passed(expectation, measured, total=total, reads=len(full_reads))
     return verdict.excused_by(UNREAD_BALANCE.used(_count_unreadable(history, full_reads)))
 

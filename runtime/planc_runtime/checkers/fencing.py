@@ -19,6 +19,7 @@ from planc_runtime.checkers.operation_formatting import describe, value_text
 from planc_runtime.checkers.realtime_order import completion, invocation, was_refused
 from planc_runtime.checkers.verdicts import inconclusive, passed, vacuous, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
+from planc_runtime.interfaces.text_conversion import number_text
 from planc_vocabulary.operation_verbs import names_of
 from planc_vocabulary.phrases import plural
 
@@ -141,7 +142,7 @@ def _token_regression(
     token: float,
     operation: Operation,
 ) -> Verdict:
-    one, other = f"token {token:g}", f"token {newest[0]:g}"
+    one, other = f"token {number_text(token)}", f"token {number_text(newest[0])}"
     if operation.f in ACQUIRE:
         previous = "the same one" if token == newest[0] else other
         measured = f"{name}: {one} was granted to client {operation.process} after {previous} to"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import zlib
 from collections.abc import Iterable
 from typing import Any
 
@@ -34,10 +35,16 @@ def duration(length: float) -> str:
 
 
 def value_text(value: Any) -> str:
-    """Format a value on one line, truncating it if it is long."""
+    """Format a value on one line, truncating it if it is long.
+
+    A truncated value ends with a checksum, by which a reader can tell two such values apart.
+    """
     text = "nothing" if value is None else format_value(value)
     text = text.replace("\n", "\\n") or "''"
-    return text if len(text) <= _LONGEST_VALUE else text[: _LONGEST_VALUE - 1] + "…"
+    if len(text) <= _LONGEST_VALUE:
+        return text
+    ending = f"…#{zlib.crc32(text.encode()) % 0x1000000:06x}"
+    return text[: _LONGEST_VALUE - len(ending)] + ending
 
 
 def list_some(elements: Iterable[Any]) -> str:

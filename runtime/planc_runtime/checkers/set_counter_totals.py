@@ -21,6 +21,7 @@ from planc_runtime.checkers.realtime_order import invocation, precedes
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 from planc_runtime.history.operation import READS
+from planc_runtime.interfaces.text_conversion import number_text
 from planc_vocabulary.phrases import plural
 
 _ADDS = frozenset({"add", "append"})
@@ -264,7 +265,8 @@ def _format_names(names: Sequence[Hashable], only: str) -> str:
 def _miscounted(
     wanted: str, read: Operation, tally: CounterBounds, low: float, high: float
 ) -> Verdict:
-    possible = f"between {low:g} and {high:g}" if low < high else f"only {low:g}"
+    least, most = number_text(low), number_text(high)
+    possible = f"between {least} and {most}" if low < high else f"only {least}"
     seen = value_text(read.value)
     measured = f"a read returned {seen}, but {possible} was possible"
     lines = [describe(read), *tally.sums(read)]

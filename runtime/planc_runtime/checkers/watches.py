@@ -24,6 +24,7 @@ from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.checkers.realtime_order import changed_nothing, completion, invocation, precedes
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
+from planc_runtime.interfaces.text_conversion import number_text
 from planc_vocabulary.operation_verbs import names_of
 from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import DUPLICATED
@@ -150,7 +151,8 @@ def _decreasing_revision(events: Sequence[Event]) -> Anomaly | None:
         if event.revision is None:
             continue
         if newest is not None and newest.revision is not None and event.revision < newest.revision:
-            reason = f"revision {event.revision:g} was delivered after {newest.revision:g}"
+            late, early = number_text(event.revision), number_text(newest.revision)
+            reason = f"revision {late} was delivered after {early}"
             return reason, [newest.delivery, event.delivery]
         newest = event
     return None

@@ -49,6 +49,11 @@ def scalar_text(value: float) -> str:
     return str(value)
 
 
+def number_text(value: float) -> str:
+    """Format a number for a message, with all the digits that tell it from any other."""
+    return repr(value if isinstance(value, int) else float(value)).removesuffix(".0")
+
+
 def printable(text: str) -> str:
     """Escape lone surrogates, so that the string can be written to any file or terminal.
 

@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+from decimal import Decimal
+
+from planc_runtime.interfaces.text_conversion import number_text
+
+_ROUNDS_TO_A_SECOND = 0.9995
+
 
 def show(value: float, unit: str) -> str:
     """Format a measured number with its unit: 143 ms, 99.5 %, 1,204/s."""
     match unit:
-        case "s" if abs(value) < 1:
+        case "s" if abs(value) < _ROUNDS_TO_A_SECOND:
             return f"{value * 1000:.3g} ms"
         case "s":
             return f"{value:.3f} s"
@@ -24,6 +30,20 @@ def show(value: float, unit: str) -> str:
             return f"{value:,.6g}"
         case _:
             return f"{value:,.3g} {unit}"
+
+
+def show_apart(one: float, other: float, unit: str) -> tuple[str, str]:
+    """Format two numbers as `show` does, but with all digits if they would otherwise be equal."""
+    format_one = _exactly if one != other and show(one, unit) == show(other, unit) else show
+    return format_one(one, unit), format_one(other, unit)
+
+
+def _exactly(value: float, unit: str) -> str:
+    # A float would gain digits in the multiplication.
+    number = Decimal(number_text(value))
+    if unit == "ratio":
+        return f"{(number * 100).normalize():f} %"
+    return f"{number:f}{unit}" if unit[:1] in ("", "/") else f"{number:f} {unit}"
 
 
 def _bytes(value: float) -> str:

@@ -106,7 +106,9 @@ class CallCondition(AsyncExpr):
         if outcome.help and (self.wanted == "ok" or outcome.invalid_request):
             yield outcome.help
         if isinstance(self.has, Expr):
-            yield from self.has.witness(self._inside(scope, outcome))
+            from planc_runtime.plan.value_diff import evidence_lines
+
+            yield from evidence_lines(self.has, self._inside(scope, outcome))
 
     def _outcome(self, scope: Scope) -> CallOutcome:
         found = AsyncExpr.value(self, scope)

@@ -54,6 +54,8 @@ class ForEachItem(Expr):
 
     def examples(self, scope: Scope, *, holding: bool) -> Iterator[str]:
         """Yield the values of the items for which the condition has a result."""
+        from planc_runtime.plan.value_diff import evidence_lines
+
         subject, items = self._subject(scope)
         condition = _with_name_for(subject, self.condition)
         for index, item in enumerate(items):
@@ -64,7 +66,7 @@ class ForEachItem(Expr):
             except Missing:
                 continue
             label = show(item) if isinstance(item, NodeSet) else f"item {index}"
-            yield f"for {label}, {', '.join(condition.witness(own))}"
+            yield f"for {label}, {', '.join(evidence_lines(condition, own))}"
 
     def _subject(self, scope: Scope) -> tuple[Expr, Sequence[Any]]:
         """Return the first list of the condition, and its items."""

@@ -1,22 +1,28 @@
 """Descriptions of the first difference between two compared values.
 
-Evidence truncates long values, which would otherwise hide a difference near the end.
+Evidence truncates long values, which would otherwise hide a difference near the end. Two short
+values can look alike too, if they differ in their spaces or in the encoding of an accent.
 """
 
 from __future__ import annotations
 
 import contextlib
+import json
+import unicodedata
 from collections import Counter
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence, Set
 from dataclasses import replace
 from itertools import zip_longest
 from typing import Any
 
+from planc_runtime.interfaces.text_conversion import bytes_text
+from planc_runtime.plan.comparisons import STRICT
 from planc_runtime.plan.compound_expr import Both, Call, Negate
 from planc_runtime.plan.expr import Binary, Expr, Field, Var, describe, value_of
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.scope import Missing, Scope
-from planc_runtime.plan.value_formatting import show
+from planc_runtime.plan.value_formatting import as_text, show
+from planc_runtime.results.known_secrets import SECRETS
 from planc_vocabulary.phrases import first_few
 
 _SHORT = 60
@@ -35,32 +41,48 @@ def evidence_lines(condition: Expr, scope: Scope) -> Iterator[str]:
             yield from evidence_lines(part, scope)
         return
     lines, summary = list(condition.witness(scope)), None
-    if any(len(line) > _SHORT for line in lines):
+    is_long = any(len(line) > _SHORT for line in lines)
+    # This runs at each poll of a condition, and short plain lines show any difference.
+    if is_long or any("  " in line or not line.isascii() for line in lines):
         with contextlib.suppress(Missing):
             match condition:
-                case Binary(symbol="==" | "!="):
-                    summary = _diff_operands(condition, scope)
+                case Binary(symbol=symbol) if symbol in STRICT:
+                    summary = _diff_operands(condition, scope, is_long=is_long)
                 case Call(name="same", arguments=(listed,)):
-                    summary = _diff_list(listed, scope)
+                    summary = _diff_list(listed, scope, is_long=is_long)
     yield from [summary] if summary else lines
 
 
-def _diff_operands(compared: Binary, scope: Scope) -> str | None:
+def hidden_difference(one: str, left: Any, other: str, right: Any) -> str:
+    """Describe where two named values differ if they look alike when shown, or else return ""."""
+    return _difference(one, left, other, right) if _look_alike(left, right) else ""
+
+
+def _look_alike(left: Any, right: Any) -> bool:
+    """Return whether a difference is cut off, or is one that a page or a terminal does not show."""
+    one, other = (unicodedata.normalize("NFKC", show(each)).split() for each in (left, right))
+    return one == other and bool(_frozen(left) != _frozen(right))
+
+
+def _diff_operands(compared: Binary, scope: Scope, *, is_long: bool) -> str | None:
     left, right = value_of(compared.left, scope), value_of(compared.right, scope)
-    if not _same_shape(left, right) or not _any_long(left, right):
-        return None
     one, other = _name(compared.left, "(left side)"), _name(compared.right, "(right side)")
-    if left == right:
+    is_equality = compared.symbol in ("==", "!=")
+    if not (is_equality and is_long and _same_shape(left, right) and _any_long(left, right)):
+        return hidden_difference(one, left, other, right)
+    if _frozen(left) == _frozen(right):
         return f"{one} and {other} were both {show(left)}"
     return _difference(one, left, other, right)
 
 
-def _diff_list(listed: Any, scope: Scope) -> str | None:
+def _diff_list(listed: Any, scope: Scope, *, is_long: bool) -> str | None:
     values = value_of(listed, scope)
-    if not isinstance(values, list | tuple) or not _any_long(values):
+    if not isinstance(values, list | tuple):
         return None
     outlier = next((at for at, value in enumerate(values) if value != values[0]), None)
     if outlier is None:
+        return None
+    if not ((is_long and _any_long(values)) or _look_alike(values[0], values[outlier])):
         return None
     names = _names_in(listed, values, scope)
     where = _difference(names[0], values[0], names[outlier], values[outlier])
@@ -95,7 +117,7 @@ def _any_long(*values: Any) -> bool:
 
 
 def _same_shape(left: Any, right: Any) -> bool:
-    forms = (Mapping, list, tuple, str)
+    forms = (Mapping, list | tuple, str, bytes)
     return any(isinstance(left, form) and isinstance(right, form) for form in forms)
 
 
@@ -108,7 +130,12 @@ def _difference(one: str, left: Any, other: str, right: Any) -> str:
         key, left, right = found
         step = f".{key}" if isinstance(key, str) and key.isidentifier() else f"[{show(key)}]"
         one, other = one + step, other + step
-    if isinstance(left, str) and isinstance(right, str) and _any_long(left, right):
+    if isinstance(left, bytes) and isinstance(right, bytes):
+        left, right = bytes_text(left), bytes_text(right)
+    elif _look_alike(left, right) and not (isinstance(left, str) and isinstance(right, str)):
+        left, right = ascii(left), ascii(right)  # Python's own notation shows the types.
+    are_texts = isinstance(left, str) and isinstance(right, str)
+    if are_texts and (_any_long(left, right) or _look_alike(left, right)):
         letters = enumerate(zip(left, right, strict=False))
         at = next((at for at, (a, b) in letters if a != b), min(len(left), len(right)))
         left, right = _suffix_at(left, at), _suffix_at(right, at)
@@ -116,10 +143,15 @@ def _difference(one: str, left: Any, other: str, right: Any) -> str:
     left_item, right_item = (
         "not there" if each is _ABSENT else show(each) for each in (left, right)
     )
-    if left_item == right_item:
-        left_item, right_item = repr(left), repr(right)  # Numbers are shown rounded.
+    if are_texts and _look_alike(left, right):
+        left_item, right_item = _spelled_out(left), _spelled_out(right)
     first = f"{one} was {left_item}, but {other} was {right_item}"
     return "; ".join([first, *notes])
+
+
+def _spelled_out(text: str) -> str:
+    """Show the code of each character outside ASCII, and of each space that follows another."""
+    return _brief(json.dumps(text[: 2 * _SHORT]).replace("  ", " \\u0020"))
 
 
 def _pairs(left: Any, right: Any) -> Iterator[tuple[Any, Any, Any]]:
@@ -166,11 +198,15 @@ def _frozen(value: Any) -> Hashable:
             return tuple(map(_frozen, value))
         case None | str() | bytes() | int() | float():
             return value
-    return type(value).__name__, show(value)
+        case Set():
+            return frozenset(map(_frozen, value))
+    return type(value).__name__, as_text(value)
 
 
 def _suffix_at(text: str, at: int) -> str:
     """Drop the common prefix of two strings. The end of a message often contains the cause."""
+    # The rest of a secret could no longer be recognized after the cut.
+    text = SECRETS.redactor().data(text)
     start = max(0, at - _CONTEXT_CHARS)
     return ("…" if start else "") + text[start:]
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from planc_runtime.interfaces.text_conversion import bytes_text, scalar_text
+from planc_runtime.interfaces.text_conversion import bytes_text, number_text, scalar_text
 from planc_runtime.plan.nodeset import Each, NodeSet
 
 _LONGEST = 200
@@ -55,9 +55,17 @@ def show(value: Any) -> str:
         case str():
             text = json.dumps(value, ensure_ascii=False)
         case float():
-            text = f"{value:.6g}"
+            text = number_text(value)
         case Each():
             text = _as_json(value)
         case _:
             text = as_text(value)
+    text = _visible(text[: _LONGEST + 1]) if isinstance(value, str | list | tuple | dict) else text
     return text if len(text) <= _LONGEST else text[: _LONGEST - 1] + "…"
+
+
+def _visible(text: str) -> str:
+    """Escape the characters that look like a space or like nothing, as JSON would."""
+    if text.isprintable():
+        return text
+    return "".join(each if each.isprintable() else json.dumps(each)[1:-1] for each in text)

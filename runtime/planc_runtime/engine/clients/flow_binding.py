@@ -176,7 +176,10 @@ def _violation(condition: Any, scope: Scope) -> Callable[[clients.Scope], str | 
                 return None
         except Missing as missing:
             return missing.message
-        is_computed = isinstance(condition, Expr)
-        return ", ".join(condition.witness(Scope(names, scope.view))) if is_computed else "false"
+        if not isinstance(condition, Expr):
+            return "false"
+        from planc_runtime.plan.value_diff import evidence_lines
+
+        return ", ".join(evidence_lines(condition, Scope(names, scope.view)))
 
     return violation

@@ -47,7 +47,7 @@ from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
 from planc_runtime.interfaces.exchange import EXAMPLES
-from planc_runtime.interfaces.unit_formatting import show
+from planc_runtime.interfaces.unit_formatting import show, show_apart
 from planc_runtime.plan.expectations import (
     Measure,
     Near,
@@ -274,9 +274,8 @@ class MeasureChecks:
         limit = self._limit(right, window, correction)
         if limit.value is None:
             return _unmeasured(right, limit)
-        requirement = f"{wanted.symbol} {replace(limit, unit=measurement.unit).text}"
         compare = partial(decide, symbol=wanted.symbol, right=limit.interval)
-        verdict = _verdict(left, measurement, requirement, compare, limit.reason)
+        verdict = _verdict(left, measurement, wanted.symbol, limit, compare)
         if self._needs_errors(left, compare, verdict.result):
             of = self._operation(left)
             verdict.data.update({CLAIMS_ERRORS: True, OUTAGE_OF: [left.on and left.on.name, of]})
@@ -353,11 +352,8 @@ class MeasureChecks:
         if target.value is None:
             return _unmeasured(wanted.target, target)
         share = float(value_of(wanted.share, self.context.scope()))
-        requirement = (
-            f"within {show(share, 'ratio')} of {replace(target, unit=measurement.unit).text}"
-        )
         compare = partial(decide_within, share=share, target=target.interval)
-        verdict = _verdict(left, measurement, requirement, compare, target.reason)
+        verdict = _verdict(left, measurement, f"within {show(share, 'ratio')} of", target, compare)
         return self._with_examples(verdict, left, window)
 
 
@@ -375,11 +371,13 @@ def _unmeasured(expression: Any, limit: Measurement) -> Verdict:
 def _verdict(
     wanted: Measure,
     measurement: Measurement,
-    requirement: str,
+    relation: str,
+    limit: Measurement,
     compare: Callable[[Bounds], Result],
-    limit_reason: str = "",
 ) -> Verdict:
-    """Return the verdict on a measurement; `limit_reason` says why its limit is not exact."""
+    """Return the verdict on a measurement that must have a relation, such as `<`, to a limit."""
+    limit = replace(limit, unit=measurement.unit)
+    requirement = f"{relation} {limit.text}"
     data = {
         "value": measurement.value,
         "unit": measurement.unit,
@@ -402,9 +400,11 @@ def _verdict(
             measurement, where = nodes[node], f" on {node}"
             data["value"] = measurement.value
     result, (low, high) = compare(measurement.interval), measurement.interval
-    text = ", ".join(
-        filter(None, (f"{wanted.describe()} was {measurement.text}{where}", measurement.note))
-    )
+    shown = measurement.text
+    if shown == limit.text and measurement.value is not None and limit.value is not None:
+        shown, bound = show_apart(measurement.value, limit.value, measurement.unit)
+        requirement = f"{relation} {bound}"
+    text = ", ".join(filter(None, (f"{wanted.describe()} was {shown}{where}", measurement.note)))
     if result is Result.PASSED:
         data.pop(PERIOD, None)
         verdict = Verdict(result, text, requirement, (), data)
@@ -422,7 +422,7 @@ def _verdict(
                 f"to {show(high, measurement.unit)}"
             )
         reasons = dict.fromkeys(
-            filter(None, (measurement.reason if low < high else "", limit_reason))
+            filter(None, (measurement.reason if low < high else "", limit.reason))
         )
         text = f"{text}: {'; '.join(reasons)}"
     return Verdict(result, text, requirement, measurement.evidence, data)

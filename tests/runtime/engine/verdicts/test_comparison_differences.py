@@ -4,10 +4,31 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
+from planc_runtime.checkers.operation_formatting import value_text
+from planc_runtime.interfaces.unit_formatting import show_apart
+from planc_runtime.plan.value_diff import hidden_difference
+from planc_runtime.results.known_secrets import SECRETS
+
 LONG = list(range(100))
 RECORD = {f"k{number}": number for number in LONG}
 PAIRS: list[tuple[Any, Any, str]] = [
     (1, 2, "a was 1; b was 2"),
+    (12345.67, 12345.68, "a was 12345.67; b was 12345.68"),
+    (0.1 + 0.2, 0.3, "a was 0.30000000000000004; b was 0.3"),
+    (1799072537.0, 1799072534.5, "a was 1799072537; b was 1799072534.5"),
+    ("a b", "a\N{NO-BREAK SPACE}b", 'a was "a b"; b was "a\\u00a0b"'),
+    (
+        "a b",
+        "a  b",
+        'a was "a b", but b was "a \\u0020b"; they differed from character 3 on',
+    ),
+    (
+        "\N{LATIN SMALL LETTER E WITH ACUTE}",
+        "e\N{COMBINING ACUTE ACCENT}",
+        'a was "\\u00e9", but b was "e\\u0301"; they differed from character 1 on',
+    ),
     ([1], [2], "a was [1]; b was [2]"),
     ([*LONG, "x"], [*LONG, "y"], 'a[100] was "x", but b[100] was "y"'),
     (
@@ -69,3 +90,54 @@ def test_other_conditions_also_report_the_first_difference(play: Any) -> None:
     assert equal.startswith("a and b were both [0, 1, ")
     assert "false: status(n1)." in nodes
     assert ", but status(n2)." in nodes
+
+
+@pytest.mark.parametrize("condition", ["{a} > {b}", "planc.contains({a}, {b})"])
+def test_any_comparison_shows_a_difference_that_is_cut_off(play: Any, condition: str) -> None:
+    a, b = (f"planc.let('{name}', '{'-' * 300}{name}')" for name in "ab")
+    [measured] = expected(play, condition.format(a=a, b=b))
+    assert measured.startswith('a was "…----------a", but b was "…----------b"')
+
+
+@pytest.mark.parametrize(
+    ("left", "right"),
+    [
+        (b"-" * 300 + b"x", b"-" * 300 + b"y"),
+        ({*LONG, 700}, {*LONG, 800}),
+        ((*LONG, 1), [*LONG, 2]),
+    ],
+)
+def test_the_values_of_a_python_step_show_their_difference(left: Any, right: Any) -> None:
+    first, second = hidden_difference("a", left, "a", right).split(";")[0].split(", but ")
+    assert first != second
+
+
+def test_a_difference_does_not_show_the_end_of_a_secret() -> None:
+    secret = "Zq81" * 60 + "madeUpEnding7"
+    SECRETS.add([secret])
+    try:
+        assert "Ending7" not in hidden_difference("a", secret, "b", "Zq81" * 60 + "other")
+    finally:
+        SECRETS.begin_scenario([])
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "unit", "texts"),
+    [
+        (0.10004, 0.1, "s", ("0.10004 s", "0.1 s")),
+        (0.99996, 0.99999, "ratio", ("99.996 %", "99.999 %")),
+        (1799072537, 1799072534, "", ("1799072537", "1799072534")),
+        (99.97, 100, "/s", ("99.97/s", "100/s")),
+        (0.2, 0.1, "s", ("200 ms", "100 ms")),
+        (0.1, 0.1, "s", ("100 ms", "100 ms")),
+    ],
+)
+def test_a_measure_is_told_from_its_limit(
+    one: float, other: float, unit: str, texts: tuple[str, str]
+) -> None:
+    assert show_apart(one, other, unit) == texts
+
+
+def test_long_values_of_a_history_are_told_apart() -> None:
+    first, second, same = (value_text("-" * 300 + each) for each in "xyx")
+    assert second != first == same
