@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 import sysconfig
 import traceback
 from functools import lru_cache
@@ -39,7 +40,17 @@ def user_code_location(error: BaseException) -> str | None:
     """
     if isinstance(error, SyntaxError) and error.filename:
         return f"{Path(error.filename).name}:{error.lineno}"
-    for frame, line in reversed(list(traceback.walk_tb(error.__traceback__))):
+    return _innermost(list(traceback.walk_tb(error.__traceback__)))
+
+
+def location_in_thread(ident: int) -> str | None:
+    """Return `file:line` of the user code that a thread is executing."""
+    frame = sys._current_frames().get(ident)
+    return frame and _innermost(list(traceback.walk_stack(frame))[::-1])
+
+
+def _innermost(frames: list[tuple[FrameType, int]]) -> str | None:
+    for frame, line in reversed(frames):
         if _is_user_code(frame.f_code.co_filename):
             return f"{_imported_as(frame)}:{line}"
     return None

@@ -8,6 +8,7 @@ import asyncio
 import json
 import sys
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
@@ -28,7 +29,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.usercode.loader import call_function, load_client, load_reference
 from planc_runtime.engine.usercode.probe_function_listing import probe_functions
-from planc_runtime.errors import CannotRun, NotSupported, UserCodeFailed
+from planc_runtime.errors import CannotRun, NotSupported, PlancError, UserCodeFailed
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.backend import (
@@ -55,6 +56,7 @@ if TYPE_CHECKING:
 _OWN_PACKAGES = ("planc_libraries", "planc_runtime")
 _PYTHON_ENV = {"PYTHONUNBUFFERED": "1", "PYTHONFAULTHANDLER": "1"}
 """These settings preserve the Python process's output and stack trace if it crashes."""
+_ANSWER_SECONDS = 3.0
 _BOOTSTRAP_CODE = (
     "import json, sys; sys.path[:] = json.loads(sys.argv.pop(1));"
     "from planc_host import startup_tuning as tuning;"
@@ -85,6 +87,8 @@ class UserCode:
         self._prepared = False
         """True once the world has been prepared for user code in this process."""
         self._pythons: dict[tuple[str, int], asyncio.Task[PythonProcessClient]] = {}
+        self._overdue: tuple[str, asyncio.CancelledError] | None = None
+        """The function whose call the scenario's timeout has cancelled."""
         self._drivers: set[tuple[PythonProcessClient, str]] = set()
         self._folders: dict[tuple[str | Sequence[str], ...], list[Path]] = {}
         """Cache of search paths, because a status function needs one at every poll."""
@@ -166,7 +170,27 @@ class UserCode:
         if host != TESTER:  # Probes have limits of their own.
             return await self._call(reference, arguments, folder, host)
         async with self.time_limit.calling(reference):
-            return await self._call(reference, arguments, folder, host)
+            try:
+                return await self._call(reference, arguments, folder, host)
+            except asyncio.CancelledError as cancelled:
+                if self.time_limit.is_cancelling:
+                    self._overdue = reference, cancelled
+                raise
+
+    async def describe_overdue_call(self) -> str:
+        """Say where a function was when the scenario's timeout expired, or return ""."""
+        from planc_runtime.clients.user_exception_formatting import user_code_location
+
+        if self._overdue is None:
+            return ""
+        reference, cancelled = self._overdue
+        where = None if self._uses_processes else user_code_location(cancelled)
+        if self._uses_processes:
+            # A coroutine that blocks its process keeps it from answering.
+            with suppress(TimeoutError, PlancError):
+                async with asyncio.timeout(_ANSWER_SECONDS):
+                    where = await (await self._python(TESTER)).ask("where", reference)
+        return f"python {reference} did not return" + (f" ({where})" if where else "")
 
     async def _call(self, reference: str, arguments: Sequence[Any], folder: str, host: str) -> Any:
         folders = self.folders(folder)

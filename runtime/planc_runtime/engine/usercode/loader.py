@@ -5,7 +5,7 @@ from __future__ import annotations
 import importlib
 import inspect
 import sys
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -52,7 +52,13 @@ def load_client(reference: str, folders: Sequence[Path], operations: Collection[
 
 async def call_function(reference: str, arguments: Sequence[Any], folders: Sequence[Path]) -> Any:
     """Call a user function, which may be async. An exception that it raises fails the step."""
-    function = load_reference(reference, folders)
+    return await awaited(reference, load_reference(reference, folders), arguments)
+
+
+async def awaited(
+    reference: str, function: Callable[..., Any], arguments: Sequence[Any] = ()
+) -> Any:
+    """Call a function in the event loop, await its result, and translate its exceptions."""
     try:
         result = function(*arguments)
         return await result if inspect.isawaitable(result) else result

@@ -11,6 +11,7 @@ import asyncio
 import os
 import socket
 import sys
+import threading
 import traceback
 from collections.abc import Mapping, Sequence
 from concurrent.futures import Executor
@@ -24,9 +25,10 @@ from planc_host.process_variables import GUARD_VARIABLE
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.python import PythonTransport
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec
+from planc_runtime.clients.user_exception_formatting import location_in_thread, user_code_location
 from planc_runtime.engine.overload.detector import OverloadMonitor, busy_process
 from planc_runtime.engine.usercode import serialization
-from planc_runtime.engine.usercode.loader import error_for, load_client, load_reference
+from planc_runtime.engine.usercode.loader import awaited, error_for, load_client, load_reference
 from planc_runtime.engine.usercode.network_host_thread_contexts import HostContexts
 from planc_runtime.engine.usercode.object_store import ObjectStore
 from planc_runtime.errors import CannotRun, NotInstalled, PlancError, UserCodeFailed
@@ -59,6 +61,7 @@ class RequestServer(asyncio.Protocol):
         self._frames = serialization.Frames()
         self._clients: dict[int, HostedClient] = {}
         self._tasks: dict[int, asyncio.Task[None]] = {}
+        self._cancelled_at: dict[str, str | None] = {}
         self._executors: dict[str, HostExecutor] = {}
         self._transport: asyncio.Transport | None = None
 
@@ -149,17 +152,35 @@ class RequestServer(asyncio.Protocol):
         self, host: str, reference: str, arguments: Sequence[Any], folders: Sequence[str]
     ) -> Any:
         function = load_reference(reference, list(map(Path, folders)))
+        threads: list[int] = []
+
+        def call_in_thread() -> Any:
+            threads.append(threading.get_ident())
+            try:
+                return function(*arguments)
+            except Exception as error:
+                # asyncio would replace a TimeoutError by a copy without its traceback.
+                raise error_for(reference, error) from error
+
         try:
             if asyncio.iscoroutinefunction(function):
-                return await function(*arguments)
-            run = copy_context().run
-            loop = asyncio.get_running_loop()
-            result = await loop.run_in_executor(
-                self._executor(host).threads, run, function, *arguments
+                return await awaited(reference, function, arguments)
+            loop, executor = asyncio.get_running_loop(), self._executor(host).threads
+            result = await loop.run_in_executor(executor, copy_context().run, call_in_thread)
+            threads.clear()
+            return (
+                await awaited(reference, lambda: result) if asyncio.iscoroutine(result) else result
             )
-            return await result if asyncio.iscoroutine(result) else result
-        except Exception as error:
-            raise error_for(reference, error) from error
+        except asyncio.CancelledError as cancelled:
+            where = location_in_thread(threads[0]) if threads else user_code_location(cancelled)
+            self._cancelled_at[reference] = where
+            raise
+
+    async def _where(self, reference: str) -> str | None:
+        """Return the line that a function had reached when its last call was cancelled."""
+        if ending := [task for task in self._tasks.values() if task.cancelling()]:
+            await asyncio.wait(ending)
+        return self._cancelled_at.get(reference)
 
     async def _check_history(
         self, prop: str, history: History, reference: str, folders: Sequence[str], seed: int
