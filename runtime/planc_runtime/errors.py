@@ -12,6 +12,9 @@ class PlancError(Exception):
     traceback leads only to the block.
     """
 
+    is_timeout = False
+    """True if a wait for the nodes, or for a condition, has ended without success."""
+
     def __init__(self, message: str, *, help: str = "") -> None:
         super().__init__(message)
         self.message = message
@@ -23,6 +26,12 @@ class PlancError(Exception):
 
 class CannotRun(PlancError):
     """The scenario could not start, for example because a port is in use or a node crashed."""
+
+
+class StartTimedOut(CannotRun):
+    """A cluster did not get ready in the time that it had."""
+
+    is_timeout = True
 
 
 class BuildFailed(CannotRun):

@@ -48,7 +48,7 @@ class Options:
     failed_systems: Path | None = None
     """The session's folder of `failed_systems`. It is None in a run that is meant to fail."""
     broken_loads: Path | None = None
-    """The session's folder of `broken_loads`."""
+    """The session's folder of `broken_loads` and of `known_mistakes`."""
     stop_at: int | None = None
     """A line of the plan. The scenario ends as soon as the check on that line has failed.
     See also `ANY_CHECK`."""

@@ -41,13 +41,13 @@ from planc_runtime.engine.state.wait_extender import Evidence, Extension, WaitEx
 from planc_runtime.errors import Inconclusive, Overloaded, PlancError, StepFailed, UserCodeFailed
 from planc_runtime.faults.statement_completion_tracker import lasted_enough
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.interfaces.exchange import RequestFailed
+from planc_runtime.interfaces.exchange import QuotingError, RequestFailed
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.expr import Qualified, describe
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scope import Missing
 from planc_runtime.results.summary import PartSummary, Reason
-from planc_vocabulary.result_kinds import PERIOD, ResultKind
+from planc_vocabulary.result_kinds import PERIOD, VIOLATED_AT, ResultKind
 
 if TYPE_CHECKING:
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
@@ -66,6 +66,18 @@ OnMiss = Callable[[Sample], None] | None
 
 class WaitTimedOut(RequestFailed):
     """The condition that a step waited for did not become true in time."""
+
+    is_timeout = True
+
+
+class WaitUndecided(QuotingError, Inconclusive):
+    """The condition that a step waited for could never be evaluated."""
+
+    is_timeout = True
+
+
+class WaitOverloaded(QuotingError, Overloaded):
+    """A wait has timed out, but a busy host may explain that."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -396,10 +408,12 @@ def not_in_time(last: Sample, seconds: float, extension: Extension | None) -> Pl
     """Return a failure with the last observed values, or the reason why a wait is inconclusive."""
     seen = "; ".join(evidence(last))
     if last.unseen:
-        return Inconclusive(f"the condition could not be evaluated within {seconds:g} s: {seen}")
+        measured = f"the condition could not be evaluated within {seconds:g} s"
+        return WaitUndecided(f"{measured}: {seen}", *last.quotes)
     measured = f"the condition did not become true within {seconds:g} s{_after_bound(extension)}"
     if extension is not None and extension.evidence is Evidence.SLOW:
-        return Overloaded(f"inconclusive: {measured}, but {extension.cause}: {seen}")
+        measured = f"inconclusive: {measured}, but {extension.cause}"
+        return WaitOverloaded(f"{measured}: {seen}", *last.quotes)
     return WaitTimedOut(f"{measured}: {seen}", *last.quotes)
 
 
@@ -640,7 +654,7 @@ class InvariantMonitor:
                 self.violation.condition_error or violated,
                 wanted,
                 self.violation.seen,
-                {PERIOD: [self.violated_at] * 2},
+                {PERIOD: [self.violated_at] * 2, VIOLATED_AT: self.violated_at},
                 examples=self.violation.examples,
             )
         if not self.samples:

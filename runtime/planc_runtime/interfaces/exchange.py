@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
-from planc_runtime.errors import Inconclusive, StepFailed
+from planc_runtime.errors import Inconclusive, PlancError, StepFailed
 
 EXAMPLES = 2
 """The number of examples that a failure prints."""
@@ -37,23 +37,26 @@ def examples_of(quotes: Iterable[Quote]) -> list[Exchange]:
     return list(dict.fromkeys(quote() for quote in quotes))[:EXAMPLES]
 
 
-class RequestFailed(StepFailed):
-    """A step failed, and these exchanges show why."""
+class QuotingError(PlancError):
+    """An error with the exchanges that show why it was raised."""
 
     def __init__(self, message: str, *quotes: Quote, help: str = "") -> None:
         super().__init__(message, help=help)
         self.quotes = quotes
 
 
-class NeverWorked(Inconclusive):
+class RequestFailed(QuotingError, StepFailed):
+    """A step failed because of a response, or for lack of one."""
+
+
+class NeverWorked(QuotingError, Inconclusive):
     """An operation of a load has only failed, although no fault has been injected."""
 
     def __init__(self, message: str, *quotes: Quote, help: str = "", summary: str = "") -> None:
-        super().__init__(message, help=help)
-        self.quotes = quotes
+        super().__init__(message, *quotes, help=help)
         self.summary = summary
         """What the plan's other scenarios say about it."""
 
 
 def examples_in(error: BaseException | None) -> list[Exchange]:
-    return examples_of(error.quotes) if isinstance(error, RequestFailed | NeverWorked) else []
+    return examples_of(error.quotes) if isinstance(error, QuotingError) else []

@@ -10,6 +10,7 @@ from __future__ import annotations
 from planc_runtime.report.assemble import Analysis, analyze, assemble, render, render_coverage
 from planc_runtime.report.code_coverage import RunCoverage, find_uninstrumented, read_unconverted
 from planc_runtime.report.model import WORST_FIRST
+from planc_runtime.report.plain_text import in_short
 from planc_runtime.report.rerun import Rerun, is_stale
 from planc_runtime.report.results_reader import read_run, record_interruption
 
@@ -21,6 +22,7 @@ __all__ = [
     "analyze",
     "assemble",
     "find_uninstrumented",
+    "in_short",
     "is_stale",
     "read_run",
     "read_unconverted",

@@ -226,13 +226,14 @@ def _case(line: Line) -> str:
 def _row(scenario: ScenarioReport) -> str:
     summary = scenario.summary
     idle = f"idle faults, with no effect: {idle_faults(summary)}" if summary.idle_faults else ""
+    caveats = (each for each in summary.caveats if not summary.is_routine(each))
     cells = [
         f"{SIGN[summary.verdict]} {summary.verdict}"
         + (" (unavailable)" if summary.skip == "unavailable" else ""),
         escape(summary.title),
         escape(f"{summary.backend}, {summary.seed}"),
         seconds(summary.wall),
-        escape("; ".join(filter(None, (in_short(summary) or idle, *summary.caveats)))),
+        escape("; ".join(filter(None, (in_short(summary) or idle, *caveats)))),
     ]
     return f"| {' | '.join(cells)} |"
 

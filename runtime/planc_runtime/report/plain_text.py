@@ -7,9 +7,9 @@ import re
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.report.model import WORST_FIRST, RunReport
 from planc_runtime.results.excuse_lines import excuse_lines
-from planc_runtime.results.failure_text import failure_text, failures_of
+from planc_runtime.results.failure_text import failure_text, failures_of, states_failure
 from planc_runtime.results.manifest import DID_NOT_RUN, omission_totals
-from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.result_kinds import ResultKind
 
 SENTENCE = 300
@@ -22,21 +22,30 @@ def describe(summary: ScenarioSummary) -> str:
     lines = [f"{summary.line}  scenario {summary.title!r}".strip()]
     lines += failure_text(summary).splitlines()
     lines += [f"network of {condition}" for condition in summary.conditions]
-    lines += [*excuse_lines(summary), *summary.remarks]
+    lines += excuse_lines(summary)
+    lines += (each for each in summary.remarks if not summary.is_routine(each))
     if summary.replay:
         lines += ["", f"replay: {summary.replay}"]
     return sanitize("\n".join(lines))
 
 
 def in_short(summary: ScenarioSummary) -> str:
-    """Return the first sentence of a scenario's reason, without logs and stack traces."""
+    """Return the first sentence of a scenario's cause, without logs and stack traces.
+
+    The cause of a failure is its first failed check, even if a later step has ended the run.
+    """
     first, _ = _split_reason(summary)
     if summary.verdict is ScenarioVerdict.FAILED:
         for cause in failures_of(summary)[:1]:
-            if cause.kind is ResultKind.UNEXPECTED_EXIT and cause.measured not in summary.because:
-                # The step that ended the scenario has only met its consequence.
-                first = sanitize(" ".join(f"{cause.line}: {cause.measured}".split()))
+            if not states_failure(summary.because, cause):
+                first, _ = _split(_quoted(cause))
     return first if len(first) <= SENTENCE else f"{first[: SENTENCE - 1].rstrip()}…"
+
+
+def _quoted(failure: ExpectationSummary) -> str:
+    # The promise that no node exits adds nothing to the exit.
+    promise = "" if failure.kind is ResultKind.UNEXPECTED_EXIT else failure.text
+    return ": ".join(filter(None, (failure.line, promise, failure.measured)))
 
 
 def idle_faults(summary: ScenarioSummary) -> str:
@@ -51,10 +60,15 @@ def more_details(summary: ScenarioSummary) -> str:
 
 
 def _split_reason(summary: ScenarioSummary) -> tuple[str, str]:
-    """Return the first sentence of a reason, and the rest."""
-    line, _, more = sanitize(summary.because.strip()).partition("\n")
     if summary.verdict is ScenarioVerdict.XFAILED:
+        line, _, more = sanitize(summary.because.strip()).partition("\n")
         return line, more
+    return _split(summary.because)
+
+
+def _split(reason: str) -> tuple[str, str]:
+    """Return the first sentence of a reason, and the rest."""
+    line, _, more = sanitize(reason.strip()).partition("\n")
     first, *others = _NEXT_SENTENCE.split(" ".join(line.split()), maxsplit=1)
     return first.removesuffix(":"), "\n".join(part for part in (*others, more) if part)
 

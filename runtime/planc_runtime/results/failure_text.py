@@ -12,6 +12,7 @@ from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import in_plain_words
+from planc_runtime.results.failure_order import in_order_seen
 from planc_runtime.results.story import WITHOUT_SERVICE, Story, StoryFault
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.result_kinds import ResultKind
@@ -71,13 +72,14 @@ class ReportedStory:
 
 
 def failures_of(summary: ScenarioSummary) -> list[ExpectationSummary]:
-    """Return the failed expectations, and then the inconclusive ones.
+    """Return the failed expectations in the order in which planc saw them, then the undecided.
 
     A known bug is among them only if the verdict rests on it.
     """
     known = [Result.XFAILED] if summary.verdict is ScenarioVerdict.XFAILED else []
     results = (Result.FAILED, *known, Result.INCONCLUSIVE)
-    return [each for result in results for each in summary.expectations if each.result is result]
+    groups = ([e for e in summary.expectations if e.result is result] for result in results)
+    return [each for group in groups for each in in_order_seen(group)]
 
 
 def by_statement(failures: Iterable[ExpectationSummary]) -> list[list[ExpectationSummary]]:
@@ -267,7 +269,9 @@ class _Page:
 
     def scenario(self, summary: ScenarioSummary, *, verbose: bool) -> None:
         reported, context = stories_of(summary), ""
-        if stated := next((e for e in failures_of(summary) if _repeats(summary.because, e)), None):
+        if stated := next(
+            (e for e in failures_of(summary) if states_failure(summary.because, e)), None
+        ):
             context = summary.because.partition(stated.measured)[2].partition("\n")[2]
         elif summary.because:
             self.add("", f"{summary.verdict}: {summary.because}".replace("\n", "\n  "), "heading")
@@ -349,7 +353,8 @@ def _shortened(rows: list[Row], story: Story, said: set[Row], *, is_brief: bool)
     return rows
 
 
-def _repeats(because: str, failure: ExpectationSummary) -> bool:
+def states_failure(because: str, failure: ExpectationSummary) -> bool:
+    """Return whether the reason of a verdict begins with a result."""
     line, measured = failure.line, failure.measured
     starts = (f"{line}: {failure.text}: {measured}", f"{line}: {measured}")
     return bool(measured) and because.startswith(starts)

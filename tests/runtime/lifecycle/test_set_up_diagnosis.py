@@ -108,7 +108,7 @@ def test_a_node_whose_sibling_is_ready_is_compared_with_it(project: Project) -> 
     text = reported(project, "expect ready(store)", stuck="n2")
 
     assert "n1 has passed the same probe" in text
-    assert "the first error in its log: error: wrong password" in text
+    assert "the first lines:\n      error: wrong password" in text
     assert "one by one" not in text
 
 

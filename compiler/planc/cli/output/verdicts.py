@@ -185,13 +185,17 @@ def _may_be_outdated(summary: ScenarioSummary, root: Path) -> bool:
 
 def seeds_by_cause(failed: Sequence[ScenarioResult], reports: Path) -> Iterator[str]:
     """List the seeds of the first failure, and then those of any that ended in another way."""
+    from planc_runtime.report import in_short
+
     causes: dict[tuple[str, ...], list[ScenarioResult]] = {}
+    reasons: dict[tuple[str, ...], str] = {}
     for each in failed:
         summary = ScenarioSummary.find(reports / each.folder)
         first = [e.line + e.text for e in failures_of(summary)[:1]] if summary else []
-        causes.setdefault((each.verdict, *first), []).append(each)
-    for place, runs in enumerate(causes.values()):
-        reason = f": {_first_line(runs[0].because)}" if place else ""
+        causes.setdefault(cause := (each.verdict, *first), []).append(each)
+        reasons.setdefault(cause, in_short(summary) if summary and first else each.because)
+    for place, (cause, runs) in enumerate(causes.items()):
+        reason = f": {_first_line(reasons[cause])}" if place else ""
         yield f"{runs[0].verdict} with {noun_for(len(runs), 'seed')} {_listed_seeds(runs)}{reason}"
 
 

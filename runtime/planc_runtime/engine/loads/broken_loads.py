@@ -14,11 +14,11 @@ from pathlib import Path
 from types import CodeType
 from typing import Any
 
-from planc_host.python_syntax import syntax_tree
 from planc_runtime.engine.loads.operation_proof import proves_operations
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.engine.state.run_notes import RunNotes
+from planc_runtime.engine.state.scenario_source import is_invariant, syntax_of
 from planc_runtime.interfaces.exchange import NeverWorked
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.scenario_facts import Feature, facts_in
@@ -66,23 +66,14 @@ def set_up_of(body: CodeType, workload: str) -> list[str] | None:
 
     If that run is inside another statement, all statements count, so only a copy is the same.
     """
-    lines = linecache.getlines(body.co_filename)
-    functions = (e for e in syntax_tree("".join(lines)).body if isinstance(e, ast.AsyncFunctionDef))
-    function = next((each for each in functions if each.name == body.co_qualname), None)
-    if function is None:
+    if (function := syntax_of(body)) is None:
         return None
+    lines = linecache.getlines(body.co_filename)
     set_up, previous_end = [], function.lineno
     for statement in function.body:
         if workload in facts_in(lines[previous_end : statement.lineno]).workloads:
             break
-        if not _is_invariant(statement):
+        if not is_invariant(statement):
             set_up.append(ast.dump(statement))
         previous_end = statement.end_lineno or statement.lineno
     return set_up
-
-
-def _is_invariant(statement: ast.stmt) -> bool:
-    match statement:
-        case ast.Expr(ast.Await(ast.Call(ast.Attribute(attr="always" | "never")))):
-            return True
-    return False

@@ -1,4 +1,4 @@
-"""Reader of the last lines of a node's log, for failure messages."""
+"""Reader of the first and the last lines of a node's log, for failure messages."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from planc_runtime.plan.excerpts import redacted
 
 TAIL = 11
 """The number of lines that are shown. With their heading, they fit the terminal's evidence."""
+_HEAD = 6
 _SEARCHED_LINES = 50_000
 """Go can print thousands of goroutines after the reason for an exit."""
 _MAX_BYTES = 8 << 20
@@ -71,6 +72,23 @@ def first_error(log: Path, start: int = 0) -> str:
 def _quoted(line: str) -> str:
     line = redacted(line)
     return line if len(line) <= _MAX_REASON else f"{line[:_MAX_REASON]}…"
+
+
+def beginning(log: Path, start: int = 0) -> list[str]:
+    """Return the first lines after an offset, as far as `excerpt` does not show them."""
+    from planc_runtime.checkers.log_backtraces import shorten_backtraces
+
+    hidden = len(shorten_backtraces(last_lines(log, _SEARCHED_LINES, start))) - TAIL
+    if hidden <= 0:
+        return []
+    try:
+        with log.open("rb") as file:
+            file.seek(start if start <= file.seek(0, os.SEEK_END) else 0)
+            content = file.read(_HEAD * _LINE)
+    except OSError:
+        return []
+    lines = content.decode("utf-8", errors="replace").splitlines()[:hidden]
+    return [_quoted(line) for line in lines if line.strip()][:_HEAD]
 
 
 def excerpt(log: Path) -> list[str]:

@@ -136,6 +136,8 @@ class ClusterNode:
         """True if something other than planc starts and restarts its program."""
         self.declaration: Cluster | None = None
         self.launch: Launch | None = None
+        self.last_launch: Launch | None = None
+        """What its last start has run. A first start can have other arguments."""
         self._listener = listener
         self.log_path = log_path
         """The path of its log in the scenario's folder. See `save_log`."""
@@ -465,6 +467,7 @@ class ClusterNode:
             # Its orchestrator reports a start seconds after the program may have begun to serve.
             self._listener.emit("restarting", node=self.display_name)
         ends, self._earlier_exit = self._ends, self.exit
+        self.last_launch = launch
         evidence = await self.node.start(launch)
         if self.external and self.host != self.placement.address:
             self.switch_address(self.placement.address)

@@ -16,6 +16,7 @@ from planc_runtime.engine.nodes.http_request_builder import describe_request, qu
 from planc_runtime.engine.nodes.log_tail import excerpt, first_error, read_end
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed
+from planc_runtime.engine.nodes.start_report import command_of, describe_start
 from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.nodes.topology import OBSERVER
 from planc_runtime.engine.probes.node_commands import NodeCommands, probe_fields
@@ -24,14 +25,14 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.wait_extender import Evidence, WaitExtender
 from planc_runtime.engine.usercode.dispatcher import UserCode
-from planc_runtime.errors import CannotRun, StepFailed
+from planc_runtime.errors import CannotRun, StartTimedOut, StepFailed
 from planc_runtime.interfaces.backend import ReportsListeners, World
 from planc_runtime.interfaces.external_nodes import PodNode
 from planc_runtime.interfaces.images import HasImageReadiness, ImageProgress
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port
 from planc_runtime.plan.entities import Ready
-from planc_runtime.plan.excerpts import long_excerpt, redacted
+from planc_runtime.plan.excerpts import long_excerpt
 from planc_runtime.plan.expr import Var, describe, subexpressions, value_of
 from planc_runtime.plan.requests import (
     AnyPortOpen,
@@ -153,9 +154,11 @@ class Readiness:
             if exit_task in done:
                 status = _describe_exit(exit_task.result())
                 ended = f"node {node.display_name} ended before it was ready, with {status}"
-                if raised := self._fatal_exception(node):
+                raised = self._fatal_exception(node)
+                if raised and not command_of(node):
+                    # A Python function has no arguments to get wrong, so its exception says all.
                     raise CannotRun(f"{ended}: {raised}", help=f"its log is {node.save_log()}")
-                raise CannotRun(ended, help=log_tail(node))
+                raise CannotRun(ended + (raised and f": {raised}"), help=describe_start(node))
             if is_optional:
                 self._not_listening.add(node.machine)
                 return
@@ -163,9 +166,9 @@ class Readiness:
             message = self._wrong_address(node, ready.probe) or waiting.last
             fix = _rejection_fix(waiting.rejection) if waiting.rejection else suggest_fix(message)
             advice = (fix and f"{self._line(node)}: {fix}", *self._compare_with_sibling(node))
-            raise CannotRun(
+            raise StartTimedOut(
                 f"node {node.display_name} was not ready within {within:g} s: {message}",
-                help="\n".join(filter(None, (*advice, _earlier_error(node), log_tail(node)))),
+                help="\n".join(filter(None, (*advice, describe_start(node)))),
             )
         finally:
             for task in tasks:
@@ -182,14 +185,10 @@ class Readiness:
         if (sibling := self.ready_sibling(node)) is None or node.starts > 1:
             return []
         line = self.config.line_within(node.service.location, r"command\s")
-        lines = [
+        return [
             f"{sibling.display_name} has passed the same probe, so check how the plan starts "
             f"{node.display_name} and lets it join: its arguments, `env` and files ({line})"
         ]
-        if node.launch is not None and node.launch.argv:
-            command = shlex.join(map(redacted, node.launch.argv))
-            lines.append(f"its command is: {long_excerpt(command)}")
-        return lines
 
     async def _show_slow_start(self, node: ClusterNode, ready: Ready, waiting: WaitState) -> None:
         """Print once for each service why it is not ready yet. A slow start may be healthy."""
@@ -205,6 +204,8 @@ class Readiness:
             f"{address or waiting.last}",
             *self._compare_with_sibling(node),
         ]
+        if self.ready_sibling(node) and (command := command_of(node)):
+            lines.append(f"its command is: {command}")
         if first_error(log := node.save_log()):
             lines.append("its log reports errors, and ends with:")
             lines += (f"  {long_excerpt(each)}" for each in excerpt(log)[-_NOTICE_LINES:])
@@ -426,22 +427,6 @@ def _rejection_fix(status: int) -> str:
 
 def _describe_exit(status: int) -> str:
     return f"signal {-status}" if status < 0 else f"exit status {status}"
-
-
-def _earlier_error(node: ClusterNode) -> str:
-    """Quote the first error of a node's start, unless `log_tail` shows it."""
-    log = node.save_log()
-    error = first_error(log, node.logged_before)
-    is_shown = any(error in line for line in excerpt(log))
-    return f"the first error in its log: {error}" if error and not is_shown else ""
-
-
-def log_tail(node: ClusterNode) -> str:
-    """Return the path of a node's log and its last lines."""
-    log = node.save_log()
-    lines = excerpt(log)
-    shown = "".join(f"\n    {line}" for line in lines)
-    return f"its log is {log}" + (f"; the last lines:{shown}" if lines else ", which is empty")
 
 
 async def _probe_http(node: ClusterNode, ready: Ready, request: Http, scope: Scope) -> None:

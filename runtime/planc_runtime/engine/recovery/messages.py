@@ -80,7 +80,7 @@ def as_in_stress_run(verdict: Verdict) -> Verdict:
 
 def doubted(verdict: Verdict, doubt: str) -> Verdict:
     measured = f"{verdict.measured}, but {doubt}"
-    return replace(verdict, result=Result.INCONCLUSIVE, measured=measured, evidence=[])
+    return replace(verdict, result=Result.INCONCLUSIVE, measured=measured)
 
 
 def never_tried(measured: str) -> Verdict:

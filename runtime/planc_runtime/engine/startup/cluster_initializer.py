@@ -13,7 +13,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.startup.node_starter import NodeStarter
 from planc_runtime.engine.state.eval_context import STEP_NAMES
-from planc_runtime.errors import CannotRun, StepFailed
+from planc_runtime.errors import CannotRun, StartTimedOut, StepFailed
 from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.interfaces.exchange import examples_in
 from planc_runtime.plan.actions import Action
@@ -73,14 +73,15 @@ class ClusterStarter:
             async with asyncio.timeout(AFTER_READY_TIMEOUT):
                 await self.injectors().perform(steps)
         except TimeoutError:
-            raise CannotRun(f"{description} did not end within {AFTER_READY_TIMEOUT:g} s") from None
+            message = f"{description} did not end within {AFTER_READY_TIMEOUT:g} s"
+            raise StartTimedOut(message) from None
         except (StepFailed, Missing) as cause:
             rows = (row for e in examples_in(cause) for row in exchange_rows(e, cause.message))
             lines = (*(f"{row.label}: {row.text}" for row in rows), cause.help)
             error = CannotRun(
                 f"{description}: {cause.message}", help="\n".join(filter(None, lines))
             )
-            error.location = cause.location
+            error.location, error.is_timeout = cause.location, cause.is_timeout
             raise error from None
 
 

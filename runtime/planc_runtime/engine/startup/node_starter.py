@@ -14,16 +14,16 @@ from typing import TYPE_CHECKING
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.program_lookup import program_of
+from planc_runtime.engine.nodes.start_report import describe_start
 from planc_runtime.engine.nodes.template_rendering import commands_in, render_argv
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.probes.node_commands import NodeCommands
-from planc_runtime.engine.probes.readiness import log_tail
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.launch_settings import template_variables, with_user
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.task_groups import run_concurrently
-from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
+from planc_runtime.errors import CannotRun, NotSupported, PlancError, StartTimedOut, StepFailed
 from planc_runtime.interfaces.backend import HasImages
 from planc_runtime.interfaces.node_commands import Unmeasured
 from planc_runtime.plan.excerpts import excerpt, long_excerpt
@@ -108,8 +108,7 @@ class NodeStarter:
         except NotSupported:
             raise
         except PlancError as error:
-            lines = log_tail(node)
-            raise CannotRun(error.message, help=error.help or lines) from None
+            raise CannotRun(error.message, help=error.help or describe_start(node)) from None
         await self.waiter.wait_ready(node)
         if usable:
             node.usable.set()
@@ -178,21 +177,22 @@ class NodeStarter:
         subject = f"the setup command of node {node.display_name}"
         where = self.config.line(node.service.location)
         program, *rest = self._arguments(node, command, scope)
-        shown = f"`{excerpt(shlex.join((program, *rest)))}`"
+        written = shlex.join((program, *rest))
+        shown = f"`{long_excerpt(written)}`"
         try:
             if node.launch.container is None and not self._uses_image(node):
                 program = program_of(node.service, program, self.config.root)
             argv = (program, *rest)
             argv = with_user(node.service, argv, node, scope, self.topology.world) or argv
             async with asyncio.timeout(SETUP_TIMEOUT):
-                with self._reporting_slow_setup(f"running {subject}, {shown}"):
+                with self._reporting_slow_setup(f"running {subject}, `{excerpt(written)}`"):
                     result = await self.commands.run_on_node(
                         node, argv, unmeasured=Unmeasured.SETUP, setup=step
                     )
         except StepFailed as error:
             raise CannotRun(f"{subject}: {error.message}") from None
         except TimeoutError:
-            raise CannotRun(
+            raise StartTimedOut(
                 f"{subject}, {shown}, did not end within {SETUP_TIMEOUT:g} s",
                 help=f"{where}: `setup` must exit; a server belongs in `command`",
             ) from None

@@ -12,11 +12,12 @@ from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits, describe_exit
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.restart_state import STABLE, UNPROBED_START
+from planc_runtime.engine.nodes.start_report import describe_start
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.probes.readiness import Readiness, log_tail
+from planc_runtime.engine.probes.readiness import Readiness
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.errors import CannotRun, StepFailed
+from planc_runtime.errors import CannotRun, StartTimedOut, StepFailed
 from planc_runtime.interfaces.images import ImageProgress
 
 NOTICE_AFTER = 15.0
@@ -125,7 +126,7 @@ class StartWaiter:
                 f"it is {node.state.value}"
                 if status is None
                 else f"it ended with {describe_exit(status)}",
-                help=log_tail(node),
+                help=describe_start(node),
             )
 
     async def wait_settled(self, nodes: Sequence[ClusterNode]) -> None:
@@ -181,12 +182,12 @@ class StartWaiter:
             within = min(within, UNPROBED_START if unprobed else STABLE)
         busy = any(each.running and not each.restarts.streak for each in self._starting - {node})
         if not busy and self.context.now() - self._progress > within and node.restarting:
-            raise CannotRun(
+            raise StartTimedOut(
                 f"node {node.display_name} is in a crash loop: "
                 f"it was not ready within {within:g} s and "
                 f"exited {node.restarts.attempts + 1} times, "
                 f"last with {describe_exit(node.node.exit_status)}",
-                help=log_tail(node),
+                help=describe_start(node),
             )
         await self.supervisor.wait_restarted(node)
 
@@ -198,10 +199,11 @@ class StartWaiter:
         except TimeoutError:
             attempts = f" and {node.restarts.attempts} restarts" if node.restarts.attempts else ""
             message = f"the job {node.display_name} did not complete within {within:g} s{attempts}"
-            raise CannotRun(message, help=log_tail(node)) from None
+            raise StartTimedOut(message, help=describe_start(node)) from None
         if not node.completed:
             attempts = f" after {node.restarts.attempts} restarts" if node.restarts.attempts else ""
             status = describe_exit(node.node.exit_status)
             raise CannotRun(
-                f"the job {node.display_name} failed with {status}{attempts}", help=log_tail(node)
+                f"the job {node.display_name} failed with {status}{attempts}",
+                help=describe_start(node),
             )

@@ -45,6 +45,15 @@ class RecoveryBound:
     operation: str | None
 
 
+@dataclass(frozen=True, slots=True)
+class EndingError:
+    """Where an error has ended a run."""
+
+    line: int | None
+    """The line of the scenario's function in its module. It is None outside of that function."""
+    is_timeout: bool
+
+
 @dataclass(slots=True)
 class RunNotes:
     ending: Ending = Ending.UNDECIDED
@@ -56,6 +65,7 @@ class RunNotes:
     """True if a step ended the body before its first workload."""
     never_worked: tuple[str, str] | None = None
     """The workload whose operation has ended the run by never working, and a line about that."""
+    ending_error: EndingError | None = None
     is_partial: bool = False
     """True if a stress run has left something to the declared run."""
     turned_away: int = 0
@@ -82,6 +92,8 @@ class RunNotes:
     """The workloads whose load ended in an outage, which then got the whole patience."""
     explorations: list[tuple[float, float]] = field(default_factory=list)
     """The periods of `explore together`, whose trials break connections as faults do."""
+    needs_closer_look: bool = False
+    """True if `explore together` has ended the run, because its writes may have jobs."""
     began_with_data: bool = False
     is_running_system: bool = False
     systems: Collection[str] = ()

@@ -7,7 +7,7 @@ import re
 import traceback
 
 from planc_runtime.engine.scenario_config import locate_scenario
-from planc_runtime.engine.state.run_notes import RunNotes
+from planc_runtime.engine.state.run_notes import EndingError, RunNotes
 from planc_runtime.engine.summary.verdict_text import first_of, refusal
 from planc_runtime.engine.temporal_condition_evaluator import WaitTimedOut
 from planc_runtime.errors import (
@@ -89,6 +89,8 @@ def record_error(
     if notes.ending not in (Ending.UNDECIDED, Ending.INTERRUPTED) and not has_passed:
         return
     location = _body_location(error, declaration)
+    is_timeout = isinstance(error, PlancError) and error.is_timeout
+    notes.ending_error = EndingError(location and location.line, is_timeout)
     ending, because = _record(summary, error, location, declaration)
     if has_passed and ending is Ending.INTERRUPTED:
         # An interrupt that comes after the checks has not cut the run short.

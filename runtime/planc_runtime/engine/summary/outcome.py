@@ -13,6 +13,7 @@ from planc_runtime.engine.loads.operation_proof import OperationProof
 from planc_runtime.engine.monitor.merged_log import LINE_TIMES, POLLED_TIMES
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
+from planc_runtime.engine.nodes.start_report import describe_early_exit
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -59,6 +60,8 @@ from planc_vocabulary.simulator_versions import CURRENT
 
 _EXPLAINED = 3
 """The number of violations for which the logs are searched."""
+_START_SECONDS = 5.0
+"""The age up to which a program that exits is described as one that did not start."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,9 +106,7 @@ class ScenarioOutcome:
         because = summary.because if is_explained else explain_results(summary)
         notes.ending = ending
         set_verdict(summary, ending, because)
-        if summary.verdict is ScenarioVerdict.XFAILED:
-            failed = [e for e in summary.expectations if e.result is Result.XFAILED]
-        self._explain(failed)
+        self._explain()
 
     def explain_again(self) -> None:
         """Renew the explanation of the verdict, after its results have gained details."""
@@ -141,25 +142,38 @@ class ScenarioOutcome:
         )
         return list({(each.kind, str(each)): each for each in found}.values())
 
-    def _explain(self, failed: list[ExpectationSummary]) -> None:
+    def _explain(self) -> None:
         """Add the exits, faults, probes and log lines that help to understand the verdict."""
         summary = self.recorder.summary
         if summary.verdict in JUDGED and summary.verdict is not ScenarioVerdict.PASSED:
-            self._tell_stories(failed)
+            self._tell_stories()
         self._mention_idle_faults()
         self._mention_rejected_load()
-        if summary.verdict is ScenarioVerdict.FAILED:
+        if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
             for node in (each for each in self.topology.nodes() if each.failed_probe):
                 summary.add_context(f"{node.display_name} was not ready: {node.failed_probe}")
+            self._mention_failed_start()
 
-    def _tell_stories(self, failed: list[ExpectationSummary]) -> None:
-        """Add the story of each failure, and all that the nodes logged for the report."""
+    def _mention_failed_start(self) -> None:
+        """Describe the first start that ended in an exit. No probe may have waited for it."""
+        nodes = {each.display_name: each for each in self.topology.nodes() if not each.running}
+        for each in self.exits.all:
+            is_early = each.started is not None and each.at - each.started < _START_SECONDS
+            if is_early and not each.cause and each.node in nodes:
+                self.recorder.summary.add_context(*describe_early_exit(nodes[each.node]))
+                return
+
+    def _tell_stories(self) -> None:
+        """Add the story of each result that decides the verdict, and all that the nodes logged."""
         # Imported late, because a run that passes does not need it.
         from planc_runtime.checkers.logged_errors import summarize_errors
         from planc_runtime.engine.summary.story_details import Period, StoryDetails
         from planc_runtime.engine.summary.violation_log_lines import lines_near
 
         summary, folder = self.recorder.summary, self.config.folder
+        # Beside a failure, an undecided check needs no logs.
+        found = failures_of(summary)
+        failed = [each for each in found if each.result is found[0].result]
         times = read_arrivals(folder / LINE_TIMES) or read_arrivals(folder / POLLED_TIMES)
         logs = [
             Log(node.display_name, node.save_log(), times.get(node.log_path.name, LogSizes()))
@@ -194,12 +208,11 @@ class ScenarioOutcome:
             logs,
             logged_errors,
         )
-        # Beside a failure, an undecided check needs no logs.
-        for first, *_ in by_statement(failed or failures_of(summary))[:LISTED]:
+        for first, *_ in by_statement(failed)[:LISTED]:
             first.story = details.story(first)
             has_operation = first.story.witness or first.story.exchanges
             periods.append(details.period(first, first.story) if has_operation else (0.0, inf))
-        details.mask_credentials(failed or failures_of(summary))
+        details.mask_credentials(failed)
         self._mention_expected_exits(periods or [(0.0, inf)])
         if failed and all(each.kind is ResultKind.RACE for each in failed):
             return  # The errors in the logs are those of all the other trials.

@@ -15,8 +15,8 @@ from functools import partial
 from planc_runtime.backend_support.fault_handles import CallbackHandle
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.node_version import NodeVersion
+from planc_runtime.engine.nodes.start_report import describe_start
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.probes.readiness import log_tail
 from planc_runtime.engine.startup.start_order import clusters_in
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -165,7 +165,7 @@ class Upgrader:
                 )
                 exited = node.state not in UP and not node.killed and not node.restarting
                 if not others or exited:
-                    raise StepFailed(message, help=error.help or log_tail(node)) from None
+                    raise StepFailed(message, help=error.help or describe_start(node)) from None
             await self._wait_healed(node, others, message)
 
     async def _wait_healed(

@@ -1,0 +1,28 @@
+"""The statements of a scenario's function, by which planc sees that two scenarios begin alike."""
+
+from __future__ import annotations
+
+import ast
+import linecache
+from functools import lru_cache
+from types import CodeType
+
+from planc_host.python_syntax import syntax_tree
+
+
+def syntax_of(body: CodeType) -> ast.AsyncFunctionDef | None:
+    """Return the definition of a scenario's function, or None if its source is not available."""
+    return _functions("".join(linecache.getlines(body.co_filename))).get(body.co_qualname)
+
+
+@lru_cache(maxsize=1)
+def _functions(source: str) -> dict[str, ast.AsyncFunctionDef]:
+    return {e.name: e for e in syntax_tree(source).body if isinstance(e, ast.AsyncFunctionDef)}
+
+
+def is_invariant(statement: ast.stmt) -> bool:
+    """Return whether a statement only begins to watch a condition."""
+    match statement:
+        case ast.Expr(ast.Await(ast.Call(ast.Attribute(attr="always" | "never")))):
+            return True
+    return False
