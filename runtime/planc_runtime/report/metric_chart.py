@@ -13,6 +13,7 @@ from typing import Any
 
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.report.fault_labels import label_of
 from planc_runtime.report.node_role_timeline import class_of
 from planc_runtime.report.plain_text import format_value
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary
@@ -151,7 +152,7 @@ def _labelled(curves: Sequence[Curve]) -> list[Curve]:
 def _shade(fault: FaultSummary, length: float) -> Shade:
     end = length if fault.end is None else fault.end
     x = _x(fault.start, length)
-    return Shade(x, max(_x(end, length) - x, 2.0), class_of(fault), fault.name)
+    return Shade(x, max(_x(end, length) - x, 2.0), class_of(fault), label_of(fault))
 
 
 def _times(length: float) -> Iterator[tuple[float, str]]:

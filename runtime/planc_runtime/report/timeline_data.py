@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.report import inline_assets
+from planc_runtime.report.fault_labels import label_of
 from planc_runtime.report.flow_summary import flow_rows
 from planc_runtime.report.model import PlanReport, ScenarioReport
 from planc_runtime.report.node_logs import HEAD, TAIL, Log, read_logs
@@ -26,7 +27,9 @@ from planc_runtime.report.operation_columns import (
     encoded,
     read_columns,
 )
+from planc_runtime.results.failure_text import stories_of
 from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.result_kinds import ResultKind
 
 PAGE = 200_000
 """The maximum number of individual operations on a page, shared by all its scenarios."""
@@ -73,8 +76,10 @@ def timeline_data(
     """Return the packed data of one scenario's timeline."""
     columns = read_columns(scenario.folder / HISTORY)
     limit = max(MIN_OPERATIONS, int(shares.operations * min(len(columns), LIMIT)))
-    logs = read_logs(scenario.folder, scenario.summary.logs, shares.logs)
+    failed_at = _failed_at(scenario.summary, scenario_events.length)
+    logs = read_logs(scenario.folder, scenario.summary.logs, shares.logs, failed_at)
     data = _data(scenario.summary, scenario_events, columns, limit, logs)
+    data["failed_at"] = failed_at
     around = _around(scenario.summary, scenario_events, columns)
     if messages := read_messages(scenario.folder, around, 1 / len(shares.drawn)):
         data |= {"messages": messages, "around": around[0] if around else 0.0}
@@ -105,7 +110,8 @@ def _data(
             for lane in scenario_events.lanes
         ],
         "faults": [
-            fault.model_dump(mode="json") | {"family": class_of(fault)} for fault in summary.faults
+            fault.model_dump(mode="json") | {"family": class_of(fault), "label": label_of(fault)}
+            for fault in summary.faults
         ],
         "moments": [
             {"at": m.at, "kind": m.kind, "text": m.text, "line": m.line}
@@ -121,12 +127,27 @@ def _data(
                 "node": log.node,
                 "lines": log.lines,
                 "times": log.times,
-                "gap": log.gap,
-                "left_out": log.left_out,
+                "gaps": log.gaps,
             }
             for log in logs
         ],
     }
+
+
+def _failed_at(summary: ScenarioSummary, length: float) -> float | None:
+    """Return when the first failure of the timeline's run showed, or None if it has none."""
+    reported = next((each for each in stories_of(summary) if each.rounds[0].run is None), None)
+    if reported is None:
+        return None
+    # A run that passes does not pay for this import.
+    from planc_runtime.results.story_builder import period_of
+
+    failure, witness = reported.rounds[0], reported.story.witness
+    if witness and failure.kind is not ResultKind.UNEXPECTED_EXIT:
+        return witness.sent if witness.read_at is None else witness.read_at
+    if period := period_of(failure):
+        return period[0]
+    return length if failure.at is None else failure.at
 
 
 def _around(

@@ -40,6 +40,7 @@ from planc_runtime.results.summary import (
     ScenarioSummary,
     ScenarioVerdict,
 )
+from planc_vocabulary.output_terms import explain_terms
 
 if TYPE_CHECKING:
     from planc_runtime.report.conflict_diagram import Conflict
@@ -145,6 +146,16 @@ class PlanView:
         """The failure that a page shows above its lists, which has a conflict if any does."""
         failed = (each for each in self.scenarios if each.summary.verdict is ScenarioVerdict.FAILED)
         return min(failed, key=lambda each: each.conflict is None, default=None)
+
+    @property
+    def terms(self) -> list[str]:
+        """The explanation of each of planc's own terms that the results use."""
+        summaries = (each.summary for each in self.scenarios)
+        return explain_terms(
+            text
+            for each in summaries
+            for text in (each.verdict, each.because, each.runs_line, *each.caveats, *each.remarks)
+        )
 
 
 def view(plan: PlanReport, measured: Coverage | None) -> PlanView:

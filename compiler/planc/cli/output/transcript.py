@@ -9,13 +9,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.cli.console import print_wrapped, rich_console, text_width
-from planc.cli.output.terms import explain_terms
 from planc.cli.output.verdicts import STYLE, seeds_by_cause, show_failure, show_parts, show_verdict
 from planc.execution.runner.flake_rates import by_scenario
 from planc.execution.runner.result import RunProgress
 from planc_runtime.results.progress_messages import CheckFailed, ScenarioResult
 from planc_runtime.results.run_remarks import notable_remarks, once_each
 from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.output_terms import explain_terms
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -93,8 +93,8 @@ class Transcript:
         for runs in by_scenario(outcomes).values():
             self._finish_scenario(runs)
         notes = once_each(outcomes, self._notes_of)
-        reasons = (each.because for each in outcomes if each.verdict == "inconclusive")
-        terms = explain_terms([*(each.verdict for each in outcomes), *reasons, *notes])
+        texts = (text for e in outcomes for text in (e.verdict, e.because, *e.remarks))
+        terms = explain_terms(texts) if self.verbose else []
         self._leave_gap()
         for note in notes:
             self._print(note, 2, "yellow")

@@ -10,13 +10,23 @@ const NAME_MARGIN = 16;
 const VERSION_COLOURS = 4;
 const FAMILIES = ["process", "network", "clock", "disk", "resource", "honesty"];
 
+// A label that does not fit loses the words before its nodes first. The colour still tells its kind.
+function shortenFault(text, nodes, pixels) {
+  const words = text.split(" ");
+  const first = words.findIndex((word) => nodes.includes(word.replace(/[,)]$/, "")));
+  if (shorten(text, pixels) === text || first < 1) return shorten(text, pixels);
+  const rest = words.slice(first).join(" ");
+  const kind = shorten(words.slice(0, first).join(" "), pixels - (rest.length + 1) * 6.3);
+  return shorten(`${kind} ${rest}`.trim(), pixels);
+}
+
 // Faults that do not overlap share a row. The label next to a short fault counts as part of it.
 function packFaults(faults, length, width) {
   const rows = [];
   const last = [];
   for (const fault of faults) {
     const end = fault.end === null ? length : fault.end;
-    const letters = (fault.name.length * 6.3 + 14) * (length / width);
+    const letters = (fault.label.length * 6.3 + 14) * (length / width);
     const reach = Math.max(end, fault.start + Math.min(letters, length * 0.5));
     let row = rows.findIndex((until) => until <= fault.start);
     if (row < 0) row = rows.push(0) - 1;
@@ -125,9 +135,9 @@ class Lanes {
       const visible = Math.min(right, view.left + view.width) - from;
       const colour = colours[fault.family];
       const missed = fault.hold !== "installed";
-      const fits = shorten(fault.name, visible - 12);
-      const within = fits.length >= Math.min(fault.name.length, 8);
+      const text = `${missed ? "? " : ""}${fault.label}`;
       const free = Math.min(width, fault.next < view.to ? view.x(fault.next) : width);
+      const within = shorten(text, visible - 12) === text || visible - 12 >= free - right - 10;
       const room = within ? visible - 12 : free - right - 10;
       return [
         svg("rect", {
@@ -136,7 +146,7 @@ class Lanes {
         }),
         svg("text", {
           x: within ? from + 6 : right + 5, y: y + 14, class: "fault-name",
-        }, shorten(`${missed ? "? " : ""}${fault.name}`, room)),
+        }, shortenFault(text, fault.targets, room)),
       ];
     });
   }
@@ -216,7 +226,7 @@ class Lanes {
       const row = Math.floor((y - this.faultTop) / FAULT);
       const fault = this.data.faults.find((each) => each.row === row
         && view.x(each.start) - 4 <= x
-        && Math.max(view.x(each.until), view.x(each.start) + each.name.length * 6.3) + 8 >= x);
+        && Math.max(view.x(each.until), view.x(each.start) + each.label.length * 6.3) + 8 >= x);
       return fault ? { fault } : null;
     }
     const lane = this.data.lanes[this.tops.findIndex((top) => top > y) - 1];

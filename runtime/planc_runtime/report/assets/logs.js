@@ -102,15 +102,15 @@ function merged(logs, faults) {
   const mark = (time, text) => lines.push({ node: -1, text, time, order: time, gap: true });
   if (logs.some((log) => log.times.some((time) => time !== null))) {
     for (const fault of faults.filter((each) => each.hold !== "skipped")) {
-      mark(fault.start, `>>> fault: ${fault.name}`);
-      if (fault.end > fault.start) mark(fault.end, `<<< healed: ${fault.name}`);
+      mark(fault.start, `>>> fault: ${fault.label}`);
+      if (fault.end > fault.start) mark(fault.end, `<<< healed: ${fault.label}`);
     }
   }
   logs.forEach((log, node) => {
     let before = 0;
     log.lines.forEach((text, n) => {
-      if (n === log.gap) {
-        lines.push({ node, text: `… ${count(log.left_out)} bytes are omitted here; the log file is complete`, time: null, order: before, gap: true });
+      if (n in log.gaps) {
+        lines.push({ node, text: `… ${count(log.gaps[n])} bytes are omitted here; the log file is complete`, time: null, order: before, gap: true });
       }
       before = log.times[n] ?? before;
       lines.push({ node, text, time: log.times[n], order: before, gap: false });

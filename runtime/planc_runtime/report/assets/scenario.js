@@ -30,6 +30,7 @@ class Scenario {
         this.timeline.pinned = time;
         this.timeline.draw();
       });
+      if (this.data.failed_at !== null) this.logs.jump(this.data.failed_at);
     } else {
       logs.classList.add("none");
       logs.replaceChildren(html("p", { class: "soft empty" }, "The nodes wrote nothing to their logs."));
@@ -80,7 +81,7 @@ class Scenario {
     });
     const faults = this.data.faults
       .filter((fault) => fault.start <= time && time <= fault.until)
-      .map((fault) => html("div", { class: "row" }, html("span", {}, "active fault"), html("span", {}, fault.name)));
+      .map((fault) => html("div", { class: "row" }, html("span", {}, "active fault"), html("span", {}, fault.label)));
     return lanes.length || faults.length ? [html("h5", {}, "at this time"), ...faults, ...lanes] : [];
   }
 

@@ -362,7 +362,8 @@ function details({ operation, fault, lane, segment, version, moment }) {
   }
   if (fault) {
     return [
-      html("div", { class: "head" }, fault.name),
+      html("div", { class: "head" }, fault.label),
+      ...(fault.name === fault.label ? [] : [row("written", fault.name)]),
       row("on", fault.targets.join(", ") || "links"),
       row("from, to", `${fault.start.toFixed(3)} s, ${fault.end === null ? "the end" : `${fault.end.toFixed(3)} s`}`),
       row(fault.hold, fault.proof, fault.hold === "installed" ? "" : "unknown"),
