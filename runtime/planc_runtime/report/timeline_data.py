@@ -144,7 +144,7 @@ def _failed_at(summary: ScenarioSummary, length: float) -> float | None:
 
     failure, witness = reported.rounds[0], reported.story.witness
     if witness and failure.kind is not ResultKind.UNEXPECTED_EXIT:
-        return witness.sent if witness.read_at is None else witness.read_at
+        return witness.read_at or (witness.wrong_at if witness.wrong_at < length else witness.sent)
     if period := period_of(failure):
         return period[0]
     return length if failure.at is None else failure.at

@@ -8,12 +8,12 @@ from typing import Literal, NamedTuple
 
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.history.verdict import Result
-from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import in_plain_words
+from planc_runtime.results.account_rows import account_rows, fault_text, replica_rows
 from planc_runtime.results.failure_order import in_order_seen
-from planc_runtime.results.story import WITHOUT_SERVICE, Story, StoryFault
+from planc_runtime.results.story import WITHOUT_SERVICE, Story
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -66,6 +66,9 @@ class ReportedStory:
             promise = f"  {each.promise}\n" if len(each.promise) <= _BRIEF else " "
             measured = f": {each.measured}" if len(each.measured) <= _BRIEF else ""
             rows.append(Row("also", f"{each.line}{promise}fails with it{measured}"))
+            # Only this check may have seen whether the data is lost, or stale on some nodes.
+            extent = [Row(*row) for row in replica_rows(each.witness)[:1]]
+            rows += (Row("also", row.text) for row in extent if row not in rows)
         if more := self.also[_IN_FULL:]:
             rows.append(Row("also", f"and {', '.join(each.line for each in more)}"))
         return rows
@@ -124,22 +127,14 @@ def story_rows(story: Story) -> list[Row]:
 
 
 def evidence_rows(story: Story) -> list[Row]:
-    witness, rows = story.witness, list[Row]()
-    if witness:
-        rows += _witness_rows(witness, story.exchanges)
-    elif story.replay:
-        rows += _race_rows(story)
+    if story.witness:
+        requests = (_cut(each.request, _QUOTED) for each in story.exchanges)
+        rows = [Row(*each) for each in account_rows(story, story.witness, requests)]
     else:
-        rows += (row for each in story.exchanges for row in exchange_rows(each, story.measured))
-    rows += (Row("fault", _fault_text(each, witness)) for each in story.faults)
-    if story.other_faults:
-        rows.append(Row("fault", f"and {story.other_faults:,} more in between"))
-    elif witness and not story.faults:
-        rows.append(Row("fault", "none had been injected"))
-    rows += (Row("found", each) for each in story.found)
-    if witness and witness.span and witness.span[0] < witness.span[1]:
-        first, last = witness.span
-        rows.append(Row("found", f"likewise for the others sent from {first:.3f} to {last:.3f} s"))
+        exchanges = (row for e in story.exchanges for row in exchange_rows(e, story.measured))
+        rows = list(_race_rows(story) if story.replay else exchanges)
+        rows += (Row("fault", fault_text(each)) for each in story.faults)
+        rows += (Row("found", each) for each in story.found)
     rows += (Row("log", each) for each in story.logs)
     if story.xfails:
         rows.append(Row(_ACCEPT, "to make it a known bug, add to `explore together`:"))
@@ -149,17 +144,6 @@ def evidence_rows(story: Story) -> list[Row]:
 
 def _readable(rows: Iterable[Row]) -> list[Row]:
     return [Row(label, in_plain_words(text)) for label, text in rows if text]
-
-
-def _witness_rows(witness: Witness, exchanges: Sequence[Exchange]) -> Iterator[Row]:
-    node = f"  (to {witness.node})" if witness.node else ""
-    yield Row("request", witness.call + node)
-    yield from (Row("request", _cut(each.request, _QUOTED)) for each in exchanges)
-    if witness.answered is None:
-        yield Row("response", f"{witness.outcome}  (sent at {witness.sent:.3f} s)")
-    else:
-        took = _duration(witness.answered - witness.sent)
-        yield Row("response", f"{witness.outcome}  (at {witness.answered:.3f} s, after {took})")
 
 
 def _race_rows(story: Story) -> Iterator[Row]:
@@ -184,27 +168,6 @@ def exchange_rows(exchange: Exchange, measured: str = "") -> Iterator[Row]:
     words = exchange.response.split(" ", 2)[-1]
     if times or len(words) <= _MIN_REPEAT or words not in measured:
         yield Row("response", exchange.response + times)
-
-
-def _fault_text(fault: StoryFault, witness: Witness | None) -> str:
-    text = fault.text + (f" ({fault.count} times)" if fault.count > 1 else "")
-    if fault.end is None:
-        text += f" from {fault.start:.3f} s on"
-    elif fault.end - fault.start < 0.001:
-        text += f" at {fault.start:.3f} s"
-    else:
-        text += f" from {fault.start:.3f} to {fault.end:.3f} s"
-    if witness and witness.answered is not None and fault.start >= witness.answered:
-        text += f", {_duration(fault.start - witness.answered)} after the response"
-    elif witness and fault.end is not None and fault.end < witness.sent:
-        text += f", until {_duration(witness.sent - fault.end)} before the request"
-    elif witness and witness.answered is not None and fault.count == 1:
-        text += ", during the request"
-    return text + "".join(f"; {each} was the leader" for each in fault.leaders)
-
-
-def _duration(seconds: float) -> str:
-    return f"{seconds * 1000:.0f} ms" if seconds < 1 else f"{seconds:.1f} s"
 
 
 def _cut(text: str, width: int) -> str:
