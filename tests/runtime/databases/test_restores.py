@@ -86,6 +86,7 @@ def test_a_server_is_restored_exactly(folder, product, backend):
     if product == "mariadb":
         steps.insert(1, step("knows_volatile_ids"))
     if product != "mongodb":
+        steps.append(step("locks_only_some_rows"))
         steps += [step("follows_the_schema"), step("meets_locks"), "crash db", "start db"]
         steps += ["wait until ready(db) within 60s", step("restores_again")]
     check(folder, server(product) + application(), steps, backend=backend)

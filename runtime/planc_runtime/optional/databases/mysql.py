@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager, suppress
@@ -12,6 +11,10 @@ import pymysql
 
 from planc_runtime.optional.databases.contents import Counters, DatabaseError, Row
 from planc_runtime.optional.databases.database import LOCK_TIMEOUT, ServerDatabase
+from planc_runtime.optional.databases.innodb_purge import (
+    await_purge_of_mariadb,
+    await_purge_of_mysql,
+)
 from planc_runtime.optional.databases.servers import (
     TIMEOUT,
     Login,
@@ -54,10 +57,6 @@ _TRIGGERS = """select trigger_name, definer from information_schema.triggers
 where event_object_schema = database() and event_object_table = %s order by action_order"""
 _LOCK_WAITS = """select 1 from information_schema.processlist
 where state = 'User lock' or state like 'Waiting for % lock'"""
-_PURGE_TIMEOUT = 2
-_AWAIT_PURGE = f"""/*M!100507 set statement max_statement_time = {_PURGE_TIMEOUT}
-for set global innodb_max_purge_lag_wait = 0 */"""
-"""It changes no setting, and returns once InnoDB has removed all deleted rows. MySQL skips it."""
 _BINARY = (
     "binary",
     "blob",
@@ -101,7 +100,6 @@ class MysqlDatabase(ServerDatabase):
         self._digests: dict[Table, str] = {}
         self._creations: str | None = None
         self._creation_times: list[Any] = []
-        self._can_purge = True
         self._connection = connect(self._server, self._login, self.name)
         self._fetch(_SETTINGS)
         # At the level `serializable`, a read would lock the application's rows.
@@ -250,14 +248,10 @@ class MysqlDatabase(ServerDatabase):
         return bool(rows)
 
     def _await_purge(self) -> None:
-        if self._can_purge:
-            began = time.monotonic()
-            try:
-                self._fetch(_AWAIT_PURGE)
-            except pymysql.Error:
-                self._can_purge = False  # The login may lack the privilege SUPER.
-            # An open snapshot of the service keeps the rows, and would cost each trial that time.
-            self._can_purge &= time.monotonic() - began < _PURGE_TIMEOUT
+        is_mariadb = "MariaDB" in self._connection.get_server_info()
+        # The login may lack the privilege, and the trial is still worth its other findings.
+        with suppress(pymysql.Error):
+            (await_purge_of_mariadb if is_mariadb else await_purge_of_mysql)(self._fetch)
 
     def _constants(self, cells: Iterable[str | bytes | None]) -> str:
         escape = self._connection.escape

@@ -159,6 +159,18 @@ async def meets_locks(system):
     await waiter
 
 
+async def locks_only_some_rows(system):
+    databases, update = system.databases, "update jars set label = label where id = {}"
+    rows = [each for each in (await databases.read())["jars"].rows if each["id"] == 1]
+    assert await databases.lock_rows("jars", rows)
+    await system.run(update.format(3))
+    waiters = [asyncio.create_task(system.run(update.format(1), each)) for each in "ab"]
+    while await databases.lock_waits() < 2:
+        assert not any(each.done() for each in waiters)
+    await databases.unlock_rows()
+    await asyncio.gather(*waiters)
+
+
 async def restores_again(system):
     assert await system.databases.read() != system.first
     assert not system.databases.unread, system.databases.unread
@@ -181,6 +193,7 @@ async def only_reads(system, reason):
     assert reason in (refusal := await system.refusal(first)), refusal
     assert await databases.read() != first, databases.unread
     assert reason in databases.restore_obstacle
+    assert not await databases.lock_rows("jars", (await databases.read())["jars"].rows)
     assert await system.run(JAR_QUERIES) == written
     await databases.close()
 
