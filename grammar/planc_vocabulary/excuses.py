@@ -300,5 +300,41 @@ LATE_WAIT = ExcuseRule(
     "{subject} took {seconds:.1f} s instead of at most {bound:g} s, but {cause}",
 )
 
+# --- explore together ---
+
+DOUBLE_CLICK = ExcuseRule(
+    "double click",
+    "A request and its exact copy may both succeed when they overlap, if they store the same as "
+    "a single call. That is harmless for archiving a note, but not for admitting a ticket.",
+    "`expect no advisory by CALL`",
+    "trial",
+    "a call and its copy both succeeded but were stored once, in {count} of {calls}; if only one "
+    "may succeed, write: expect no advisory by {first_call}",
+)
+BOOKKEEPING = ExcuseRule(
+    "bookkeeping",
+    "A write that meets a fault, or fails in an overlap, may leave other logs, sessions or view "
+    "counters if no read shows that. A service often writes them outside its transaction.",
+    "a read of that table in the block",
+    "trial",
+    "{count} ended with a difference only in logs or sessions: {tables}",
+)
+BATCHED_REQUEST = ExcuseRule(
+    "batched request",
+    "Two calls that run at the same time may send one request to a mock instead of two. A "
+    "service may collect its messages in batches.",
+    "`expect no advisory by CALL`",
+    "trial",
+    "one request to {tables} served two calls, in {count} of {calls}",
+)
+PENDING_JOB = ExcuseRule(
+    "pending job",
+    "A call and its copy may start only one job, if the service also ignores the copy in series "
+    "while that job is pending. Many queues merge equal jobs.",
+    "an invariant on the number of jobs",
+    "call",
+    "a repetition is acknowledged but ignored while the same job is pending, for {count}: {calls}",
+)
+
 EXCUSES = tuple(each for each in list(globals().values()) if isinstance(each, ExcuseRule))
 """All rows, in the order of this file."""

@@ -57,13 +57,23 @@ class Harm(StrEnum):
     NO_RECOVERY = "no-recovery"
     """A write keeps failing after an incident has ended."""
     UNFINISHED_WRITE = "unfinished-write"
-    """A write stops half-way, and does not end as the whole write does, also after a retry."""
+    """A write gets an error, and does not end as the whole write does, also after a retry."""
     REPEATED_EFFECT = "repeated-effect"
-    """A write stops half-way, and its retry sends a request to a mock again."""
+    """A write gets an error, and its retry sends a request to a mock again."""
+    ALTERED_WRITE = "altered-write"
+    """A write meets a fault and is acknowledged. Nothing is missing, but its outcome differs."""
+    LOST_JOB = "lost-job"
+    """A write is acknowledged, and loses a job that the service may drop by design."""
     STALE_READ = "stale-read"
     """A cached read keeps its old answer after an overlap or an incident."""
 
     @property
     def needs_decision(self) -> bool:
         """Whether only the plan can say if it matters, so that it is inconclusive by itself."""
-        return self in (Harm.UNFINISHED_WRITE, Harm.REPEATED_EFFECT, Harm.STALE_READ)
+        return self in (
+            Harm.UNFINISHED_WRITE,
+            Harm.REPEATED_EFFECT,
+            Harm.ALTERED_WRITE,
+            Harm.LOST_JOB,
+            Harm.STALE_READ,
+        )

@@ -13,6 +13,7 @@ from planc_runtime.optional.overlaps.missed_jobs import MissedJobs
 from planc_runtime.optional.overlaps.search import Search
 from planc_runtime.optional.overlaps.sql_traces import named_in
 from planc_runtime.optional.overlaps.stages import Entry
+from planc_runtime.optional.overlaps.trials import Method
 from planc_runtime.plan.excerpts import excerpt
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.overlaps import CallRule
@@ -198,6 +199,13 @@ def _missing_trials(search: Search, entry: Entry) -> Iterator[Gap]:
         yield Gap(entry.call.name, reason, is_idle=True, tables=[table])
     if fault := tally.unmet.get(entry):
         yield Gap(entry.call.name, f"it was refused in the trial of `{fault.describe()}`")
+    for method in (Method.LOST_ANSWER, Method.CRASH):
+        if (entry, method) in tally.missed_interruptions - tally.interrupted:
+            reason = (
+                f"it had no trial {method.value}: it was refused, or sent other SQL, "
+                "when planc repeated it"
+            )
+            yield Gap(entry.call.name, reason, is_idle=True)
     if entry.change.facts and not entry.statements:
         has_no_sql = bool(databases.nodes) and not databases.servers
         reason = "planc saw no SQL, so it was neither held nor stopped half-way"

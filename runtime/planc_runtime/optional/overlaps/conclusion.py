@@ -22,6 +22,7 @@ from planc_runtime.optional.overlaps.accounting import (
 )
 from planc_runtime.optional.overlaps.answers import is_refusal
 from planc_runtime.optional.overlaps.changes import Aspect, Place
+from planc_runtime.optional.overlaps.excused import excuses_of
 from planc_runtime.optional.overlaps.invariants import Violation
 from planc_runtime.optional.overlaps.missed_jobs import MissedJobs
 from planc_runtime.optional.overlaps.search import Search
@@ -145,6 +146,7 @@ class Conclusion:
         else:
             remarks = [Routine(f"`{TEXT}` ran {measured}"), *reasons, *remarks]
             verdict = Verdict(Result.PASSED, measured, data=data, remarks=remarks)
+            verdict = verdict.excused_by(*excuses_of(tally))
         self.recorder.record_expectation(self.block.location, TEXT, verdict)
 
     def _findings(self) -> list[tuple[Alarm, KnownHarm | None]]:
@@ -224,7 +226,9 @@ class Conclusion:
     def _doubts(self) -> Iterator[str]:
         """Yield the reasons why a pass would claim more than the trials have shown."""
         tally, session = self.search.tally, self.search.runner.session
-        yield from map(finding_text.question, self._undecided())
+        undecided = [each for each in self.search.alarms if each.is_undecided]
+        for alarm in self._undecided():
+            yield finding_text.question(alarm, list(filter(alarm.has_cause_of, undecided)))
         for alarm, known in findings_among(tally.unconfirmed, self.block.known):
             alike = (each for each in self._harms() if each.kind is alarm.kind)
             if known is None and not any(map(alarm.has_cause_of, alike)):
@@ -318,11 +322,6 @@ class Conclusion:
         if fresh := [each.call.name for each in session.writes if each.needs_fresh_records]:
             cause = session.restore_obstacle or "they behave differently after a restore"
             yield f"tried on fresh records ({cause}): {_listed(fresh)}"
-        if single := [each.call.name for each in tally.one_job_at_a_time]:
-            yield (
-                f"acknowledged but ignored while the same job is pending: {_listed(single)}; "
-                "two such jobs at once fail only if they leave other data than in series"
-            )
         if session.skipped:
             yield f"only sent in order, as the plan allows: {_listed(sorted(session.skipped))}"
         if tally.apart:

@@ -17,10 +17,10 @@ from planc_runtime.optional.overlaps.invariants import Violation
 from planc_runtime.optional.overlaps.lost_jobs import abandoned
 from planc_runtime.optional.overlaps.runs import Run
 from planc_runtime.optional.overlaps.sql_traces import mentions
-from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Method
+from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Excuse, Method
 from planc_runtime.plan.excerpts import EXAMINED, excerpt
 from planc_vocabulary.overlaps import ADVISORY, Harm, Incident
-from planc_vocabulary.phrases import plural
+from planc_vocabulary.phrases import first_few, plural
 
 _WIDTH = 74
 """What a terminal of 80 columns leaves for evidence."""
@@ -46,6 +46,8 @@ _REMEDIES = {
     Harm.LOST_AMOUNT: "make the whole write one transaction",
     Harm.UNFINISHED_WRITE: "make the whole write one transaction, with an outbox for its requests",
     Harm.REPEATED_EFFECT: "send an idempotency key that is the same in the retry",
+    Harm.ALTERED_WRITE: "make each step safe to repeat, and answer with an error if one fails",
+    Harm.LOST_JOB: "store the job in the write's transaction, as in an outbox, until it is done",
     Harm.STALE_READ: "put the row's version into the cache's key, or store only newer versions",
 }
 _INCIDENT_REMEDIES = {
@@ -69,11 +71,18 @@ def headline(alarm: Alarm) -> str:
     return f"{_occasion(alarm)}, {_consequence(alarm)}"
 
 
-def question(alarm: Alarm) -> str:
-    """Describe a harm that only the plan can weigh, with the line for each answer."""
+def question(alarm: Alarm, alike: Sequence[Alarm]) -> str:
+    """Describe a harm that only the plan can weigh, with the lines for each answer.
+
+    The finding also stands for the alarms `alike`, so its `allow` lines cover all their tables.
+    """
+    lines = dict.fromkeys(
+        f'`allow {each.kind} {target_text(each.culprit.call.name, tables)} "REASON"`'
+        for each in (alarm, *alike)
+        for tables in [[table] for table in each.tables] or [[]]
+    )
     return (
-        f"{headline(alarm)}; if that is harmless, write "
-        f'`allow {alarm.kind} {target(alarm)} "REASON"` in the block, '
+        f"{headline(alarm)}; if that is harmless, write {' and '.join(lines)} in the block, "
         f"and if it is a bug, `expect no {ADVISORY} {target(alarm)}`"
     )
 
@@ -83,6 +92,8 @@ def _occasion(alarm: Alarm) -> str:
     if name not in alarm.calls:
         name = alarm.calls[0]
     if (fault := alarm.trial.incident) is not None:
+        if alarm.kind is Harm.NO_RECOVERY and not alarm.broken:
+            return f"after `{fault.describe()}`"
         if alarm.trial.is_of_worker:
             return f"when `{fault.describe()}` interrupts the job of {name}"
         if fault.kind in (Incident.CRASH, Incident.UPGRADE):
@@ -137,7 +148,7 @@ def _consequence(alarm: Alarm) -> str:
         case Advisory.REPAIRED if alarm.telltale:
             return f"{read} returns the old data until that expires"
         case Harm.NO_RECOVERY if not alarm.broken:
-            return f"the jobs of later calls no longer change {place}"
+            return f"the job of {alarm.culprit.call.name} no longer changes {place}"
         case Harm.REPEATED_EFFECT:
             return f"a retry sends its request to {place} again"
         case Harm.LOST_UPDATE if alarm.telltale:
@@ -154,13 +165,25 @@ def _consequence(alarm: Alarm) -> str:
             return f"{next(iter(alarm.broken)).call.name} fails from then on"
         case Harm.LOST_DATA:
             return f"data in {place} is gone that exists both before and after the whole write"
-        case Harm.PARTIAL_WRITE:
+        case Harm.PARTIAL_WRITE | Harm.LOST_JOB:
             return f"it is acknowledged, but its change of {place} is missing"
         case Harm.DOUBLE_WRITE:
             return f"it is acknowledged once, and stored twice in {place}"
         case Advisory.NOT_RECURRING:
             return f"{place} was wrong once, but not when the trial was repeated"
-        case Harm.UNFINISHED_WRITE:
+        case Harm.ALTERED_WRITE if not alarm.places:
+            return f"it is acknowledged and stored, but {read} returns other data than usual"
+        case Harm.ALTERED_WRITE if _repeats_request(alarm):
+            return f"it is acknowledged, but sends its request to {place} again"
+        case Advisory.STALE_AFTER_ERROR:
+            return f"it gets an error, and {read} then does not return what is stored"
+        case Excuse.DOUBLE_CLICK:
+            return "both succeed, but only one is stored"
+        case Excuse.BATCHED_REQUEST:
+            return f"both succeed, but {place} gets only one request"
+        case Excuse.BOOKKEEPING:
+            return f"{place} does not end as usual"
+        case Harm.UNFINISHED_WRITE | Harm.ALTERED_WRITE:
             return _unfinished(alarm, place)
         case Advisory.MISSING_NOTE:
             return f"it is stored, but its entry in {place} is missing"
@@ -181,8 +204,23 @@ def _unfinished(alarm: Alarm, place: str) -> str:
     if alarm.places[0].aspect is Aspect.SENT:
         state = f"its request to {place} is missing"
     if alarm.retry is None:
-        return f"it is acknowledged, but {state}"
+        answer = "it is acknowledged" if alarm.is_acknowledged else "it gets an error"
+        return f"{answer}, but {state}"
+    if alarm.counterparts:
+        stored = f"it stores {first_few(_stored_rows(alarm), _SHOWN_COLUMNS)}"
+        state = stored if alarm.places[0] in alarm.counterparts else f"{stored}, and {state}"
     return f"{state}, although a retry gets {_cut(exchange_of(alarm.retry).response, _WIDTH)}"
+
+
+def _stored_rows(alarm: Alarm) -> Iterator[str]:
+    stored, wanted = alarm.run.change.added, alarm.references["whole"].change.added
+    for table in (each.table for each in alarm.counterparts):
+        yield f"{len(stored.get(table, ()))} of {plural(len(wanted[table]), 'row')} in {table}"
+
+
+def _repeats_request(alarm: Alarm) -> bool:
+    place = alarm.places[0]
+    return alarm.run.sent[place] > alarm.references["whole"].sent[place]
 
 
 def _name_of(place: Place) -> str:
@@ -259,7 +297,7 @@ def _in_order(lines: Sequence[Line]) -> list[str]:
 
 def rows(alarm: Alarm) -> Iterator[str]:
     """Yield the damaged row after each serial order and now, the broken read, and the remedy."""
-    for place in (*alarm.places[:1], *alarm.counterparts[:1]):
+    for place in dict.fromkeys((*alarm.places[:1], *alarm.counterparts[:1])):
         runs = {**alarm.references, "now": alarm.run}
         # The damaged columns come first, and then the others that the calls change.
         changed = (*alarm.places, *(e for run in runs.values() for e in run.change.facts))
@@ -286,12 +324,12 @@ def rows(alarm: Alarm) -> Iterator[str]:
 
 def _remedy(alarm: Alarm, harm: Harm) -> str:
     if alarm.trial.incident is not None:
-        is_missing = harm in (Harm.PARTIAL_WRITE, Harm.UNFINISHED_WRITE) and not alarm.retry
+        is_missing = harm in (Harm.PARTIAL_WRITE, Harm.LOST_JOB)
         if is_missing and alarm.trial.is_of_worker:
             return "keep a job in its queue until it is done, and deliver it again after a timeout"
         is_of_job = alarm.culprit.late.tables.issuperset(alarm.tables)
         if is_missing and is_of_job and alarm.culprit.at_response.facts:
-            return "store the job in the write's transaction, as in an outbox, until it is done"
+            return _REMEDIES[Harm.LOST_JOB]
         if harm in _INCIDENT_REMEDIES:
             return _INCIDENT_REMEDIES[harm]
     remedy = _REMEDIES[harm]

@@ -17,7 +17,7 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.optional.databases.contents import DatabaseError
 from planc_runtime.optional.overlaps.answers import is_broken, is_throttled
 from planc_runtime.optional.overlaps.broken_reads import distinct
-from planc_runtime.optional.overlaps.changes import Place, tables_at
+from planc_runtime.optional.overlaps.changes import Aspect, Place, tables_at
 from planc_runtime.optional.overlaps.incident_timing import OUTAGE, IncidentTiming
 from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR, Incidents
 from planc_runtime.optional.overlaps.interruption_trials import Interruptions
@@ -26,6 +26,7 @@ from planc_runtime.optional.overlaps.oracle import Difference, Outcome
 from planc_runtime.optional.overlaps.points import tables_of
 from planc_runtime.optional.overlaps.repeatability import repeatable_run
 from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.session import NoFreshRecords
 from planc_runtime.optional.overlaps.sql_traces import named_in
 from planc_runtime.optional.overlaps.stages import Entry, Stage
 from planc_runtime.optional.overlaps.stale_reads import StaleReads
@@ -106,6 +107,7 @@ class IncidentTrials(Interruptions):
             raise Void
         if trial.is_thorough and (runner.is_patient or not self._sound_reads):
             self._sound_reads = await self._working_reads()
+        others = await self._other_writes(trial)
         stage, old_view = await self._prepare(trial, fault)
         starts, failed_after = self._services.starts, None
         self._running = [each for each in self._services.nodes if each.running]
@@ -127,12 +129,36 @@ class IncidentTrials(Interruptions):
             await runner.sender.close()
         run = await self._read_outcome(stage, reply, fault)
         alarm = Alarm(Advisory.REMAINDER, self._entry, trial, run, (), {"whole": self._whole})
-        alarms = await self._judge_and_recover(alarm, nodes, old_view)
+        alarms = await self._judge_and_recover(alarm, nodes, old_view, others)
         if failed_after and stall is None and self._difference(run):
             # The caller has given up its retries. A shorter stall lets the last of them succeed.
             shorter = await self._attempt(trial, _LAST_ATTEMPT * failed_after)
             return shorter if any(each.fails for each in shorter) else alarms
-        return alarms
+        return self._with_excuse(alarm, alarms)
+
+    async def _other_writes(self, trial: Trial) -> list[IncidentTrials]:
+        """Return the other writes that must work after a trial, as they did before it.
+
+        What an incident breaks for them does not depend on the write that is sent during it. So
+        they are checked after the first such trial, and in each confirmation.
+        """
+        runner, undisturbed = self._runner, self._incidents.undisturbed
+        if not runner.is_patient and _variant(trial) in self._incidents.recovered:
+            return []
+        others = []
+        for entry in runner.session.writes:
+            if entry is self._entry or entry in self._tally.unrepeatable:
+                continue
+            whole = undisturbed.get(entry)
+            is_outdated = whole and whole.stage.start.is_fresh != entry.needs_fresh_records
+            # A confirmation follows a restart, after which the connections must be opened again.
+            if runner.is_patient or is_outdated or entry not in undisturbed:
+                undisturbed[entry] = await repeatable_run(runner, entry)
+            if whole := undisturbed[entry]:
+                others.append(
+                    IncidentTrials(runner, self._incidents, self._tally, whole, is_witness=False)
+                )
+        return others
 
     async def _prepare(self, trial: Trial, fault: Fault) -> tuple[Stage, View]:
         """Also return the answers of the reads that have filled a cache, if one may be hit."""
@@ -142,7 +168,11 @@ class IncidentTrials(Interruptions):
         return await self._runner.session.stage(self._start), {}
 
     async def _judge_and_recover(
-        self, alarm: Alarm, nodes: Sequence[ClusterNode], old_view: View
+        self,
+        alarm: Alarm,
+        nodes: Sequence[ClusterNode],
+        old_view: View,
+        others: Sequence[IncidentTrials],
     ) -> list[Alarm]:
         runner, run = self._runner, alarm.run
         alarms = await self._judge(alarm)
@@ -153,11 +183,15 @@ class IncidentTrials(Interruptions):
             alarms += await self._judge_cache(alarm, old_view)
         remainder = next((e for e in alarms if e.kind is Advisory.REMAINDER), None)
         view = await self._view_of_job(remainder) if remainder else {}
-        if failure := await self._await_recovery(alarm):
+        if not alarms:
+            view = await self._view_of(run)
+        if failure := await self._await_all_writes(alarm, others):
             if runner.is_patient:
                 self._incidents.unrecoverable.update(nodes)
             await self._restart_all()
             return [*alarms, failure]
+        if not alarms:
+            alarms = await self._judge_reads(alarm, _without_expiring(view))
         if remainder and (difference := self._difference(remainder.run)):
             alarms.remove(remainder)
             alarms += await self._judge_remainder(remainder, difference, view)
@@ -189,7 +223,20 @@ class IncidentTrials(Interruptions):
         records = {table for entry in self._runner.session.writes for table in tables_of(entry)}
         outcome = super()._outcome(run)
         facts = {place: fact for place, fact in outcome.facts.items() if place.table in records}
+        for place in (Place(Aspect.ADDED, table) for table in self._logs_of_job):
+            if place in outcome.all_facts:
+                facts[place] = outcome.all_facts[place]
         return replace(outcome, facts=facts, all_facts=facts)
+
+    @property
+    def _logs_of_job(self) -> frozenset[str]:
+        """If a worker adds rows to nothing but a log, they are what its job is for."""
+        services, job = self._services, self._entry.late
+        workers = set(map(services.cluster_of, services.workers))
+        has_worker = any(kind.cluster in workers for kind in job.commits)
+        if not has_worker or not job.tables.isdisjoint(tables_of(self._entry)):
+            return frozenset()
+        return job.tables & self._runner.observer.relevance.bookkeeping.logs
 
     def _is_acknowledged(self, run: Run) -> bool:
         return self._entry.acknowledgement.matches(run.replies[0])
@@ -256,7 +303,7 @@ class IncidentTrials(Interruptions):
             return [alarm]
         if _crashes_worker(alarm.trial) and self._undone_job(run):
             # Many queues drop such a job on purpose, because it may not be safe to run it twice.
-            return [replace(alarm, kind=Harm.UNFINISHED_WRITE)]
+            return [replace(alarm, kind=Harm.LOST_JOB)]
         return [replace(alarm, kind=self._kind_of(run, difference))]
 
     async def _judge_cache(self, alarm: Alarm, old_view: View) -> list[Alarm]:
@@ -282,11 +329,11 @@ class IncidentTrials(Interruptions):
         return await self._judge_retry(alarm, found)
 
     def _kind_of(self, run: Run, difference: Difference) -> Harm | Advisory:
-        """A worker that does each job at least once may count its deliveries."""
-        is_repeated = difference.harm is Harm.DOUBLE_WRITE and self._is_of_job(run, difference)
-        is_own = not self._entry.at_response.tables.isdisjoint(tables_at(difference.places))
-        if is_repeated and not is_own and self._is_unread(difference):
-            return Harm.UNFINISHED_WRITE
+        """Only the plan can say whether a table that looks like a log must have each row once."""
+        is_in_log = self._logs_of_job.issuperset(tables_at(difference.places))
+        if is_in_log and self._is_acknowledged(run):
+            is_missing = difference.harm is Harm.PARTIAL_WRITE
+            return Harm.LOST_JOB if is_missing else Harm.ALTERED_WRITE
         return super()._kind_of(run, difference)
 
     def _may_tell(self, run: Run) -> bool:
@@ -303,18 +350,34 @@ class IncidentTrials(Interruptions):
         replies = {read: await self._runner.sender.send(stage.call_of(read)) for read in reads}
         return {read: reply for read, reply in replies.items() if is_broken(reply)}
 
+    async def _await_all_writes(
+        self, alarm: Alarm, others: Sequence[IncidentTrials]
+    ) -> Alarm | None:
+        """Return the first write that does not work again. Raises Void."""
+        if failure := await self._await_recovery(alarm):
+            return failure
+        for other in others:
+            other._running = self._running
+            # A rate limit or a lost login says nothing about the recovery.
+            with suppress(Void, NoFreshRecords):
+                if failure := await other._await_recovery(alarm):
+                    return failure
+        self._incidents.recovered.add(_variant(alarm.trial))
+        return None
+
     async def _await_recovery(self, alarm: Alarm) -> Alarm | None:
         """Repeat the write until it and its job work, or return what keeps failing. Raises Void."""
         runner, now = self._runner, self._runner.observer.now
+        is_other = alarm.culprit is not self._entry
         reads = self._sound_reads if alarm.trial.is_thorough else ()
         deadline = now() + _PATIENCE + 3 * self._services.longest_start
         successes, pause = 0, _POLL / 4
-        while successes < _SUCCESSES:
+        while successes < (1 if is_other else _SUCCESSES):
             await self._start_exited()
             run = await self._after_job(await runner.alone(self._start, self._write), _PATIENCE / 2)
             is_refused = not (runner.has_worked(run) or is_broken(run.replies[0]))
-            if is_refused and self._starts != self._services.starts:
-                # The restart may have ended the login.
+            if is_refused and (is_other or self._starts != self._services.starts):
+                # This or an earlier restart may have ended the login.
                 run = await repeatable_run(runner, self._entry) or run
             broken = {self._entry: run.replies[0]}
             places = self._undone_job(run)
@@ -328,11 +391,24 @@ class IncidentTrials(Interruptions):
             if not successes and now() > deadline:
                 if is_refused and self._starts != self._services.starts:
                     raise Void
-                failure = replace(alarm, kind=Harm.NO_RECOVERY, broken=broken)
-                return replace(failure, run=run, places=places) if places else failure
+                failure = replace(alarm, kind=Harm.NO_RECOVERY, culprit=self._entry, broken=broken)
+                if places:
+                    return replace(
+                        failure, run=run, places=places, references={"whole": self._whole}
+                    )
+                return failure
             if not successes:
                 await asyncio.sleep(pause := min(2 * pause, OUTAGE))
         return None
+
+
+def _variant(trial: Trial) -> tuple[int, bool, bool]:
+    return id(trial.incident), trial.is_thorough, trial.is_of_worker
+
+
+def _without_expiring(view: View) -> View:
+    """The lag of these reads is reported already."""
+    return {read: reply for read, reply in view.items() if not read.expires}
 
 
 def _crashes_worker(trial: Trial) -> bool:

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.interfaces.client import Reply
 from planc_runtime.optional.overlaps.amounts import is_unbalanced, taken_again, taken_amounts
 from planc_runtime.optional.overlaps.answers import is_broken, is_page
 from planc_runtime.optional.overlaps.broken_reads import BrokenReads
@@ -17,16 +18,20 @@ from planc_runtime.optional.overlaps.changes import (
     Facts,
     change_between,
     is_amount,
-    tables_at,
 )
+from planc_runtime.optional.overlaps.observer import LATE_WAIT
 from planc_runtime.optional.overlaps.oracle import (
     Difference,
     Outcome,
+    differing,
+    is_missing,
     judge_interruption,
     judge_retry,
 )
 from planc_runtime.optional.overlaps.points import (
+    Point,
     Tier,
+    cached_reads,
     commits_of_records,
     gaps_between_commits,
     points_of,
@@ -34,11 +39,11 @@ from planc_runtime.optional.overlaps.points import (
 from planc_runtime.optional.overlaps.repeatability import repeatable_run
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.services import Services
-from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Start, Write
 from planc_runtime.optional.overlaps.trials import (
     Advisory,
     Alarm,
+    Excuse,
     Method,
     Rank,
     Round,
@@ -47,10 +52,11 @@ from planc_runtime.optional.overlaps.trials import (
     Void,
     await_hold,
 )
-from planc_runtime.optional.overlaps.views import View, Views
+from planc_runtime.optional.overlaps.views import Order, View, Views
 from planc_vocabulary.overlaps import Harm
 
 _RECONNECTION_PAUSES = (0.0, 0.02, 0.1, 0.4, 1.0, 1.5)
+_ANSWER_MARGIN = 0.1
 _SURE_COMMITS, _SURE_CRASHES = 4, 3
 """The lost commits and the restarts of one write that are not left to the round `FURTHER`."""
 
@@ -73,14 +79,7 @@ class Interruptions:
         self._write = whole.writes[0]
         self._entry = self._write.entry
         self._orders: Sequence[tuple[Write, ...]] = [(), (self._write,)]
-        workers = services.workers
-        # A job may be delivered again minutes later, so only an incident interrupts a worker.
-        own = [
-            point
-            for point in points_of(whole.trace)
-            if point.statement.sender not in workers
-            and (point.statement.time <= whole.answered or not self._entry.late.tables)
-        ]
+        own = _points_of_request(whole, services.workers)
         losable = [each for each in own if not each.statement.is_embedded]
         commits = [each for each in losable if each.statement.commits]
         sure = list(commits_of_records(losable, self._entry))[:_SURE_COMMITS]
@@ -103,7 +102,8 @@ class Interruptions:
 
     async def run_references(self) -> bool:
         whole = await repeatable_run(self._runner, self._entry)
-        if whole is None and self._tally.done[Method.LOST_ANSWER]:
+        done = self._tally.done
+        if whole is None and (done[Method.LOST_ANSWER] or done[Method.INCIDENT]):
             # An earlier trial may have left a broken connection in a pool.
             await self._restart_all()
             whole = await repeatable_run(self._runner, self._entry)
@@ -125,6 +125,22 @@ class Interruptions:
         await self._runner.sender.close()
 
     async def attempt(self, trial: Trial) -> list[Alarm]:
+        try:
+            alarms = await self._interrupt(trial)
+        except Void:
+            if self._is_needed(trial):
+                self._tally.missed_interruptions.add((self._entry, trial.method))
+            raise
+        self._tally.interrupted.add((self._entry, trial.method))
+        return alarms
+
+    def _is_needed(self, trial: Trial) -> bool:
+        """A second commit that the first run did not have may have been that of a timer."""
+        if trial.method is Method.CRASH:
+            return bool(gaps_between_commits(list(points_of(self._entry.trace))))
+        return trial.rank.round is not Round.FURTHER
+
+    async def _interrupt(self, trial: Trial) -> list[Alarm]:
         runner, watch = self._runner, self._runner.observer.watch
         assert watch is not None
         assert trial.point is not None
@@ -132,11 +148,19 @@ class Interruptions:
         if self._starts != self._services.starts and not await self.run_references():
             raise Void
         stage = await runner.session.stage(self._start)
+        if cached := cached_reads(runner.session.reads, self._entry):
+            # Only a cache that has the old answer can keep it.
+            await self._views.read(stage, among=cached)
+            runner.observer.clear()
         hold = await watch.hold(trial.point.matcher())
         call = asyncio.create_task(runner.send(stage, self._write))
         try:
             held = await await_hold(hold, call, 0.1)
             node = self._services.topology.node_on(held.sender)
+            if await self._is_quick_job(trial.point, node, call):
+                await hold.release()
+                await runner.conclude(stage, [self._write], [await call])
+                return []
             if trial.method is Method.CRASH:
                 contents = await runner.observer.databases.read()
                 part = change_between(stage.contents, contents, stage.fresh)
@@ -157,7 +181,35 @@ class Interruptions:
         alarms = alarm.of_violations(await runner.violations(run)) + await self._judge(alarm)
         if trial.method is Method.LOST_ANSWER and not await self._has_reconnected(node):
             await self._restart(node)
-            return alarms or [replace(alarm, kind=Advisory.NEEDS_RESTART)]
+            alarms = alarms or [replace(alarm, kind=Advisory.NEEDS_RESTART)]
+        return self._with_excuse(alarm, alarms)
+
+    async def _is_quick_job(
+        self, point: Point, node: ClusterNode, call: asyncio.Task[Reply]
+    ) -> bool:
+        """Return whether the response comes although another node is held, as a worker is."""
+        whole = self._whole
+        if node in self._entry.call.nodes or point.statement.time > whole.answered:
+            return False
+        margin = LATE_WAIT if self._runner.is_patient else _ANSWER_MARGIN
+        await asyncio.wait([call], timeout=margin + whole.answered - point.statement.time)
+        return call.done() and self._entry.acknowledgement.matches(call.result())
+
+    def _with_excuse(self, trial: Alarm, alarms: list[Alarm]) -> list[Alarm]:
+        """If a write is stored but for some bookkeeping, that is an excuse and no remainder."""
+        if any(each.kind is not Advisory.REMAINDER for each in alarms):
+            return alarms
+        now, whole = map(self._runner.outcome, (trial.run, self._whole))
+        notes = self._runner.observer.relevance.bookkeeping.notes_in(whole.change)
+        places = [
+            each
+            for each in differing(now.all_facts, whole.all_facts)
+            if each.table in whole.change.tables and each not in whole.change.shared
+        ]
+        records = (each for each in places if each in now.facts or each in whole.facts)
+        has_all_records = all(not each.row and each.table in notes for each in records)
+        if places and now.facts and has_all_records and now.sent >= whole.sent:
+            return [replace(trial, kind=Excuse.BOOKKEEPING, places=places)]
         return alarms
 
     def _count_crash(self) -> None:
@@ -219,7 +271,7 @@ class Interruptions:
             if self._difference(run) is None:
                 return [replace(alarm, kind=Advisory.REPAIRED, places=first.places)]
         if (difference := self._difference(run)) is None:
-            return []
+            return await self._judge_reads(alarm, await self._view_of(run))
         alarm = replace(alarm, run=run, places=difference.places)
         view, stages = await self._views.read(run.stage), runner.session.stages
         broken, is_in_memory = await self._reads.after(run.stage, self._start, self._orders)
@@ -234,6 +286,23 @@ class Interruptions:
             return [] if difference.needs_read else [alarm]
         return await self._judge_retry(alarm, difference)
 
+    def _orders_like(self, run: Run) -> Sequence[Order]:
+        """No restore empties a cache, so it may have a write that this trial has not stored."""
+        return self._orders[1:] if self._outcome(run).facts else self._orders
+
+    async def _view_of(self, run: Run) -> View:
+        if self._runner.is_patient:
+            return await self._views.await_usual(run.stage, self._start, self._orders_like(run))
+        return await self._views.read_after_fault(run.stage)
+
+    async def _judge_reads(self, alarm: Alarm, view: View) -> list[Alarm]:
+        """Judge the reads after a trial whose tables are right. This replaces the tables."""
+        orders = self._orders_like(alarm.run)
+        if not (telltale := await self._views.telltale(view, self._start, orders)):
+            return []
+        kind = Harm.ALTERED_WRITE if alarm.is_acknowledged else Advisory.STALE_AFTER_ERROR
+        return [replace(alarm, kind=kind, telltale=telltale)]
+
     async def _judge_as_it_is(self, alarm: Alarm, found: Difference, view: View) -> list[Alarm]:
         """Judge a write that nobody retries, or whose harm is beyond doubt."""
         run = alarm.run
@@ -243,7 +312,7 @@ class Interruptions:
             return [] if self._is_bookkeeping(found, run) else [alarm]
         now, whole = (self._outcome(each).with_bookkeeping() for each in (run, self._whole))
         found = judge_interruption(now, whole) or found
-        return [replace(alarm, kind=found.harm, telltale=telltale)]
+        return [replace(alarm, kind=self._kind_of(run, found), telltale=telltale)]
 
     async def _return_to(self, run: Run) -> bool:
         if not run.stage.start.is_fresh:
@@ -261,19 +330,14 @@ class Interruptions:
         return await runner.later(run)
 
     def _kind_of(self, run: Run, difference: Difference) -> Harm | Advisory:
-        if difference.harm is not Harm.PARTIAL_WRITE:
-            return difference.harm
-        if not self._outcome(run).facts:
-            return Advisory.DOUBTFUL_ACKNOWLEDGEMENT if self._may_tell(run) else difference.harm
-        return Harm.UNFINISHED_WRITE if self._is_unread(difference) else difference.harm
-
-    def _is_unread(self, difference: Difference) -> bool:
-        """A service may keep statistics as best it can, in a table that no request reads."""
-        session, tables = self._runner.session, tables_at(difference.places)
-        statements = (each for entry in session.entries.values() for each in entry.statements)
-        is_read = any(mentions(each, tables) for each in statements if not each.changes)
-        is_log = self._runner.observer.relevance.bookkeeping.logs.issuperset(tables)
-        return (is_log or bool(session.reads)) and not is_read
+        """A line that accepts what an error leaves must not accept it after a success."""
+        outcome = self._outcome(run)
+        if difference.harm.needs_decision and outcome.acknowledged[0]:
+            return Harm.ALTERED_WRITE
+        is_absent = difference.harm is Harm.PARTIAL_WRITE and not outcome.facts
+        if is_absent and self._may_tell(run):
+            return Advisory.DOUBTFUL_ACKNOWLEDGEMENT
+        return difference.harm
 
     def _may_tell(self, run: Run) -> bool:
         """Return whether the words of the response may report an error that its status does not."""
@@ -319,13 +383,17 @@ class Interruptions:
             orders = [(self._write,), (self._write, self._write)]
             if not (telltale := await self._views.telltale(view, self._start, orders)):
                 is_routine = self._is_bookkeeping(found, retried) and not lost
-                return [] if is_routine else [replace(alarm, places=found.places)]
+                kind = Excuse.BOOKKEEPING if is_routine else alarm.kind
+                return [replace(alarm, kind=kind, places=found.places)]
             alarm = replace(alarm, telltale=telltale)
             runs = (retried, self._whole, self._twice[-1])
             found = judge_retry(*(self._outcome(e).with_bookkeeping() for e in runs)) or found
         if lost:
             return [replace(alarm, kind=Harm.LOST_AMOUNT, places=lost, counterparts=before.places)]
         alarm = replace(alarm, kind=found.harm, places=found.places, retry=retried.replies[-1])
+        rows = (each for each in before.places if each.aspect is Aspect.ADDED)
+        missing = [each for each in rows if is_missing(each, part.facts, whole.facts)]
+        alarm = replace(alarm, counterparts=missing)
         if outcome.acknowledged[-1] and self._are_notes(found) and not found.needs_read:
             return [replace(alarm, kind=Advisory.MISSING_NOTE)]
         return [alarm]
@@ -375,6 +443,18 @@ class Interruptions:
                 self._twice[0].change, self._twice[-1].change
             )
         return difference()
+
+
+def _points_of_request(whole: Run, workers: Collection[str]) -> list[Point]:
+    """Return the points at which a write is stopped. Only an incident stops its job.
+
+    A job may be delivered again minutes later, so the trials leave out what workers send.
+    """
+    points, has_job = list(points_of(whole.trace)), bool(whole.writes[0].entry.late.tables)
+    in_time = [each for each in points if each.statement.time <= whole.answered]
+    own = [e for e in (in_time if has_job else points) if e.statement.sender not in workers]
+    # If only nodes without a port store something, they may get the request over a Unix socket.
+    return own if any(e.statement.changes or e.statement.commits for e in own) else in_time
 
 
 def _may_block_retry(part: Outcome) -> bool:

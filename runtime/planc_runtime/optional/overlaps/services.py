@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Collection, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from planc_runtime.clients.spec import HttpRequest
 from planc_runtime.engine.clients.factory import ClientFactory
@@ -31,6 +31,17 @@ class Services:
     sql_servers: Collection[str]
     longest_start: float = 0.0
     """The most seconds that a restart has taken."""
+    workers: set[str] = field(init=False)
+    """The machines of the nodes that have no port, neither a declared nor an open one."""
+
+    def __post_init__(self) -> None:
+        nodes = self.nodes
+        self.workers = {e.machine for e in nodes if not e.placement.ports and len(nodes) > 1}
+        self.find_listeners()
+
+    def find_listeners(self) -> None:
+        """Remove the servers from `workers`. One behind a proxy may still have been starting."""
+        self.workers -= {name for name in self.workers if self.listens(self.topology.node_on(name))}
 
     @property
     def nodes(self) -> list[ClusterNode]:
@@ -44,11 +55,6 @@ class Services:
         caches = set(self.stores).difference(self.sql_servers)
         nodes = (*self.nodes, *(each for each in self.topology.nodes() if each.machine in caches))
         return sum(each.starts for each in nodes)
-
-    @property
-    def workers(self) -> set[str]:
-        """The machines of the nodes without ports."""
-        return {e.machine for e in self.nodes if not e.placement.ports and len(self.nodes) > 1}
 
     def listens(self, node: ClusterNode) -> bool:
         """A server may declare no port, and a worker may share its image's."""

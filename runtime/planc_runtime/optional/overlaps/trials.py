@@ -24,6 +24,7 @@ from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.overlaps import CallRule, KnownHarm
 from planc_runtime.plan.requests import Http
+from planc_vocabulary import excuses
 from planc_vocabulary.overlaps import ADVISORY, Harm
 
 _OF_BOTH_CALLS = (Harm.BOTH_SUCCEED, Harm.NOT_SERIAL)
@@ -106,11 +107,20 @@ class Advisory(Enum):
     REMAINDER = auto()
     MISSING_NOTE = auto()
     REPAIRED = auto()
+    STALE_AFTER_ERROR = auto()
+
+
+class Excuse(Enum):
+    """A difference that passes. Each value is the name of a row in the table of excuses."""
+
+    DOUBLE_CLICK = excuses.DOUBLE_CLICK.name
+    BATCHED_REQUEST = excuses.BATCHED_REQUEST.name
+    BOOKKEEPING = excuses.BOOKKEEPING.name
 
 
 @dataclass(frozen=True, slots=True)
 class Alarm:
-    kind: Harm | Advisory | Violation
+    kind: Harm | Advisory | Excuse | Violation
     culprit: Entry
     trial: Trial
     run: Run
@@ -131,7 +141,7 @@ class Alarm:
     @property
     def fails(self) -> bool:
         """Whether the scenario cannot pass with it."""
-        return self.is_forbidden or not isinstance(self.kind, Advisory)
+        return self.is_forbidden or not isinstance(self.kind, Advisory | Excuse)
 
     @property
     def is_undecided(self) -> bool:
@@ -143,7 +153,7 @@ class Alarm:
     def symptom(self) -> str:
         if isinstance(self.kind, Violation):
             return "invariant"
-        return ADVISORY if isinstance(self.kind, Advisory) else str(self.kind)
+        return ADVISORY if isinstance(self.kind, Advisory | Excuse) else str(self.kind)
 
     def of_violations(self, violations: Sequence[Violation]) -> list[Alarm]:
         """Return an alarm with the same evidence for each broken invariant."""
@@ -156,6 +166,20 @@ class Alarm:
     @property
     def calls(self) -> list[str]:
         return [each.entry.call.name for each in self.run.writes]
+
+    @property
+    def is_acknowledged(self) -> bool:
+        calls = zip(self.run.writes, self.run.replies, strict=True)
+        return all(write.entry.acknowledgement.matches(reply) for write, reply in calls)
+
+    def adds_nothing_to(self, reported: Sequence[Alarm]) -> bool:
+        """Return whether the alarms so far say the same, and print each line that it needs."""
+        # Each call and kind keeps its own alarm, because a line of the plan may name any of them.
+        own = (each for each in reported if each.culprit.call.name == self.culprit.call.name)
+        same_kind = (each for each in own if (each.kind, each.fails) == (self.kind, self.fails))
+        alike = list(filter(self.has_cause_of, same_kind))
+        shown = {table for each in alike for table in each.tables}
+        return bool(alike) and (shown.issuperset(self.tables) or not self.is_undecided)
 
     def acceptance(self, known: Sequence[KnownHarm]) -> KnownHarm | None:
         own = (e for e in known if e.harm is self.kind and e.call == self.culprit.call.name)
@@ -172,14 +196,21 @@ class Alarm:
     def is_forbidden_by(self, rules: Sequence[CallRule]) -> bool:
         calls = (*self.calls, self.culprit.call.name)
         own = (e for e in rules if e.subject == ADVISORY and e.call in calls)
-        may_pass = isinstance(self.kind, Advisory) or self.is_undecided
+        if self.kind is Excuse.BOOKKEEPING:
+            return False
+        may_pass = isinstance(self.kind, Advisory | Excuse) or self.is_undecided
         return may_pass and any(e.table in (None, *self.tables) for e in own)
 
     def has_cause_of(self, other: Alarm) -> bool:
-        """Return whether one call has harmed the same table, in the same kind of trial."""
+        """Return whether one call has harmed the same table, in the same kind of trial.
+
+        After a fault, a write that has reported success differs from one that has got an error.
+        """
         if self.kind is other.kind and self.kind in _OF_BOTH_CALLS and self.calls == other.calls:
             return True
         is_alike = self.trial.method.is_overlap == other.trial.method.is_overlap
+        if is_alike and not self.trial.method.is_overlap:
+            is_alike = self.is_acknowledged == other.is_acknowledged
         shares_table = self.tables == other.tables or not set(self.tables).isdisjoint(other.tables)
         return is_alike and shares_table and _run_same_code(self.culprit, other.culprit)
 
@@ -195,8 +226,8 @@ def findings_among(
     new: list[Alarm] = []
     for alarm in harms:
         is_vague = alarm.is_undecided or alarm.kind is Harm.NOT_SERIAL
-        excuses = (each for each, _ in accepted if is_vague or alarm.kind is each.kind)
-        if not any(map(alarm.has_cause_of, (*excuses, *new))):
+        covering = (each for each, _ in accepted if is_vague or alarm.kind is each.kind)
+        if not any(map(alarm.has_cause_of, (*covering, *new))):
             new.append(alarm)
     new += [each for each in alarms if isinstance(each.kind, Violation)]
     return [*((each, None) for each in new), *accepted]
@@ -216,6 +247,14 @@ def _route(entry: Entry) -> object:
 
 class Void(Exception):
     """A trial has tested nothing, because its point was not reached or its calls were refused."""
+
+
+class Excusal(NamedTuple):
+    """A trial that has passed only because of an excuse."""
+
+    excuse: Excuse
+    call: str
+    tables: Sequence[str]
 
 
 @dataclass(slots=True)
@@ -242,6 +281,11 @@ class Tally:
     unreached_limits: dict[Entry, str] = field(default_factory=dict)
     """The other writes that may have a limit at which they were not tried, each with the reason."""
     allowed: list[Alarm] = field(default_factory=list)
+    excused: list[Excusal] = field(default_factory=list)
+    interrupted: set[tuple[Entry, Method]] = field(default_factory=set)
+    """The writes that have lost an answer or have crashed, each with which of the two."""
+    missed_interruptions: set[tuple[Entry, Method]] = field(default_factory=set)
+    """The same for the trials that a write needs, and in which planc could not stop it."""
     single_workers: set[str] = field(default_factory=set)
     """The clusters that have answered nothing while one request was held."""
     behind_mutex: int = 0

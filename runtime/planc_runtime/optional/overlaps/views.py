@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from planc_runtime.interfaces.client import Reply
-from planc_runtime.optional.overlaps.answers import Leaves, Path, leaves_of
+from planc_runtime.optional.overlaps.answers import Leaves, Path, is_broken, leaves_of
 from planc_runtime.optional.overlaps.cell_values import masked
 from planc_runtime.optional.overlaps.changes import tables_at
 from planc_runtime.optional.overlaps.periodic_writes import LONGEST_PERIOD
@@ -62,7 +62,7 @@ class Views:
         for order in dict.fromkeys(orders):
             seen = self._seen[start, order]
             # Views from before and after a trial show which values only depend on the clock.
-            wanted = max(2, len(seen) + self._runner.is_patient)
+            wanted = max(2, len(seen) + 1)
             while len(seen) < wanted and (not seen or telltale_among(view, seen)):
                 seen.append(await self.read((await self._runner.in_order(start, order)).stage))
             if (found := telltale_among(view, seen)) and self._may_show_periodic_writes(found.read):
@@ -76,6 +76,23 @@ class Views:
             if (found := telltale_among(view, self._seen[start, order])) is None:
                 return None
         return found
+
+    async def read_after_fault(self, stage: Stage) -> View:
+        """The first read after a fault may only make the service notice a broken connection."""
+        view = await self.read(stage)
+        broken = [read for read, reply in view.items() if is_broken(reply)]
+        return {**view, **await self.read(stage, among=broken)}
+
+    async def await_usual(self, stage: Stage, start: Start, orders: Sequence[Order]) -> View:
+        """Give the reads time to show what they have shown after one of some orders."""
+        view = await self.read_after_fault(stage)
+        known = [seen for order in orders if (seen := self._seen[start, order])]
+        if known and all(telltale_among(view, seen) for seen in known):
+            async for _ in self._runner.observer.while_repairable(()):
+                view = await self.read(stage)
+                if not all(telltale_among(view, seen) for seen in known):
+                    break
+        return view
 
     async def _repeat(self, start: Start, order: Order) -> None:
         """A later run shows what follows the clock, and a second read what reads change."""

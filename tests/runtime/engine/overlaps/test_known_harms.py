@@ -1,5 +1,6 @@
 """An `xfail` line of `explore together` accepts one kind of harm."""
 
+import re
 from collections import Counter
 from dataclasses import replace
 from types import SimpleNamespace
@@ -9,8 +10,18 @@ import pytest
 from planc_runtime.optional.overlaps.accounting import Gap
 from planc_runtime.optional.overlaps.changes import Aspect, Place
 from planc_runtime.optional.overlaps.conclusion import Conclusion
+from planc_runtime.optional.overlaps.excused import excuses_of
+from planc_runtime.optional.overlaps.finding_text import question
 from planc_runtime.optional.overlaps.job_finder import JobFinder
-from planc_runtime.optional.overlaps.trials import Alarm, Method, Tally, Trial, findings_among
+from planc_runtime.optional.overlaps.trials import (
+    Alarm,
+    Excusal,
+    Excuse,
+    Method,
+    Tally,
+    Trial,
+    findings_among,
+)
 from planc_runtime.plan.overlaps import CallRule
 from planc_vocabulary.overlaps import ADVISORY, UNTESTED, Harm
 
@@ -40,6 +51,48 @@ def test_a_harm_of_unknown_weight_is_undecided_until_a_line_names_it():
     assert alarm.without_allowed([allows]) is None
     assert not replace(alarm, is_forbidden=alarm.is_forbidden_by([forbids])).is_undecided
     assert findings_among([alarm, LOST], []) == [(LOST, None)]
+
+
+def after_crash(kind, tables, *, is_acknowledged=False):
+    entry = SimpleNamespace(**vars(VOTE), acknowledgement=SimpleNamespace(matches=bool))
+    run = SimpleNamespace(writes=[SimpleNamespace(entry=entry)], replies=[is_acknowledged])
+    places = [Place(Aspect.ADDED, table) for table in tables]
+    return Alarm(kind, entry, Trial(Method.CRASH, (0, 0)), run, places, {})
+
+
+def test_a_known_harm_after_an_error_hides_none_after_a_success():
+    refused = after_crash(Harm.LOST_DATA, ["votes"])
+    acknowledged = after_crash(Harm.LOST_JOB, ["votes"], is_acknowledged=True)
+    line = SimpleNamespace(harm=Harm.LOST_DATA, call="api.vote", table="votes")
+
+    assert findings_among([refused, acknowledged], [line]) == [
+        (acknowledged, None),
+        (refused, line),
+    ]
+
+
+def test_the_printed_lines_allow_all_that_a_finding_stands_for():
+    first = after_crash(Harm.UNFINISHED_WRITE, ["votes", "polls"])
+    wider = after_crash(Harm.UNFINISHED_WRITE, ["votes", "badges"])
+    other_kind = after_crash(Harm.REPEATED_EFFECT, ["polls"])
+    alarms = [first, wider, other_kind]
+
+    printed = re.findall(r'allow (\S+) by (\S+) in "(\w+)"', question(first, alarms))
+
+    assert not wider.adds_nothing_to([first])
+    assert first.adds_nothing_to(alarms)
+    assert findings_among(alarms, []) == [(first, None)]
+    assert [e.without_allowed([CallRule(*line) for line in printed]) for e in alarms] == [None] * 3
+
+
+def test_a_double_click_is_printed_with_the_line_that_makes_it_fail():
+    click = after_crash(Excuse.DOUBLE_CLICK, [], is_acknowledged=True)
+
+    [excused] = excuses_of(Tally(excused=[Excusal(click.kind, "api.vote", [])] * 2))
+
+    assert (excused.name, excused.count, click.fails) == ("double click", 2, False)
+    assert excused.text.endswith("expect no advisory by api.vote")
+    assert click.is_forbidden_by([CallRule(ADVISORY, "api.vote", None)])
 
 
 def test_a_known_harm_excuses_no_unconfirmed_one_of_another_kind(monkeypatch):
