@@ -335,6 +335,15 @@ PENDING_JOB = ExcuseRule(
     "call",
     "a repetition is acknowledged but ignored while the same job is pending, for {count}: {calls}",
 )
+OTHER_REQUESTS = ExcuseRule(
+    "other requests",
+    "A flow takes values from a page, so it may send other requests in series than in an overlap. "
+    "The overlap is then compared with its own requests, sent in series.",
+    "`expect no advisory by CALL`",
+    "trial",
+    "a flow posted values of a page that the other call had outdated, and the outcome was that of "
+    "the same requests in series, in {count} of {calls}",
+)
 
 EXCUSES = tuple(each for each in list(globals().values()) if isinstance(each, ExcuseRule))
 """All rows, in the order of this file."""

@@ -19,11 +19,6 @@ from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.overlaps import CallRule
 from planc_vocabulary.overlaps import UNTESTED
 
-DECLARE_WRITE = (
-    "to test a GET as a write, give its operation a parameter `other mark` and "
-    "`unknown when code >= 400`, and pass any value"
-)
-
 
 class Gap(NamedTuple):
     call: str
@@ -90,11 +85,6 @@ def gaps_of(search: Search) -> Iterator[Gap]:
         if is_selected and entry in session.writes:
             yield from _missing_trials(search, entry)
     yield from _untested_jobs(search)
-    for read in search.tally.writing_reads:
-        if read.is_write:
-            tables = ", ".join(sorted(read.tables))
-            reason = f"it counts as a read, but changes {tables}: {DECLARE_WRITE}"
-            yield Gap(read.entry.call.name, reason, is_idle=True, tables=read.tables)
 
 
 def gaps_of_missed_jobs(missed_jobs: MissedJobs, others: Iterable[Gap]) -> list[Gap]:

@@ -13,7 +13,6 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.optional.overlaps import finding_text
 from planc_runtime.optional.overlaps.accounting import (
-    DECLARE_WRITE,
     Gap,
     calls_without_a_run,
     gaps_of,
@@ -282,8 +281,12 @@ class Conclusion:
         reads = (each.call.name for each in session.reads if each.call.may_write)
         if idle := [name for name in reads if all(gap.call != name for gap in gaps)]:
             yield f"taken for reads, because they changed no record: {_listed(idle)}"
-        if saving := [each.entry.call.name for each in tally.writing_reads if not each.is_write]:
-            yield f"taken for reads, but they change a table: {_listed(saving)}; {DECLARE_WRITE}"
+        if saving := [each.call.name for each in session.get_writes.reads_with_changes()]:
+            yield (
+                "taken for reads, because they only keep a count, a time, a log or a cache: "
+                f"{_listed(saving)}; to test a GET as a write, give its operation a parameter "
+                "`other mark` and `unknown when code >= 400`, and pass any value"
+            )
         if timed := sorted(map(_timed_text, observer.relevance.timed)):
             yield f"not tested: what a timer or an unknown job does to {_listed(timed)}"
         if silent := sorted(self.workers.silent):

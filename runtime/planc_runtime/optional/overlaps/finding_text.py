@@ -181,6 +181,8 @@ def _consequence(alarm: Alarm) -> str:
             return "both succeed, but only one is stored"
         case Excuse.BATCHED_REQUEST:
             return f"both succeed, but {place} gets only one request"
+        case Excuse.OTHER_REQUESTS:
+            return "one of them posts values of a page that the other has outdated"
         case Excuse.BOOKKEEPING:
             return f"{place} does not end as usual"
         case Harm.UNFINISHED_WRITE | Harm.ALTERED_WRITE:

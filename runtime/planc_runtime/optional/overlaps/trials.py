@@ -19,7 +19,6 @@ from planc_runtime.optional.overlaps.sql_traces import without_literals
 from planc_runtime.optional.overlaps.stages import Entry
 from planc_runtime.optional.overlaps.trial_list import ListedTrial
 from planc_runtime.optional.overlaps.views import Telltale
-from planc_runtime.optional.overlaps.writing_reads import WritingRead
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.overlaps import CallRule, KnownHarm
@@ -115,6 +114,7 @@ class Excuse(Enum):
 
     DOUBLE_CLICK = excuses.DOUBLE_CLICK.name
     BATCHED_REQUEST = excuses.BATCHED_REQUEST.name
+    OTHER_REQUESTS = excuses.OTHER_REQUESTS.name
     BOOKKEEPING = excuses.BOOKKEEPING.name
 
 
@@ -273,7 +273,6 @@ class Tally:
     """The slow incidents that some write has not met in any trial."""
     outside_tables: set[Entry] = field(default_factory=set)
     """The calls that change what a read shows, but no record."""
-    writing_reads: list[WritingRead] = field(default_factory=list)
     one_job_at_a_time: list[Entry] = field(default_factory=list)
     """The writes whose repetition is acknowledged but ignored while their job is pending."""
     without_limit: dict[Place, Entry] = field(default_factory=dict)
