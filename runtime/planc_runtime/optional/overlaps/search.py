@@ -20,6 +20,8 @@ from planc_runtime.optional.overlaps.subjects import Subjects
 from planc_runtime.optional.overlaps.trials import (
     Advisory,
     Alarm,
+    Excusal,
+    Excuse,
     Method,
     Priority,
     Rank,
@@ -220,6 +222,8 @@ class Search:
             if isinstance(alarm.kind, Violation):
                 self.runner.invariants.broken.add(alarm.kind.location)
                 self._report(alarm)
+            elif isinstance(alarm.kind, Excuse) and not alarm.is_forbidden_by(rules):
+                self.tally.excused.append(Excusal(alarm.kind, alarm.calls[0], alarm.tables))
             elif (rest := alarm.without_allowed(rules)) is None:
                 self.tally.allowed.append(alarm)
             else:
@@ -320,7 +324,4 @@ def _is_among(alarm: Alarm, others: Sequence[Alarm]) -> bool:
     if isinstance(alarm.kind, Violation):
         broken = (each.kind.location for each in others if isinstance(each.kind, Violation))
         return alarm.kind.location in broken
-    # Each call and kind keeps its own alarm, because an `xfail` line may name any of them.
-    own = (each for each in others if each.culprit.call.name == alarm.culprit.call.name)
-    alike = (each for each in own if (each.kind, each.fails) == (alarm.kind, alarm.fails))
-    return any(map(alarm.has_cause_of, alike))
+    return alarm.adds_nothing_to(others)
