@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.control_hooks import ControlHooks
+from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
 from planc_runtime.engine.monitor.monitors import Monitors
 from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
 from planc_runtime.engine.nodes.template_rendering import number
@@ -89,6 +90,7 @@ class Lifecycle:
     reach: Reach
     hold: Callable[[Mapping[str, Any]], Awaitable[None]] | None = None
     """Keeps the cluster up after the verdict."""
+    replica_survey: ReplicaSurvey | None = None
 
     async def run(self, parameters: Mapping[str, Any]) -> None:
         completed, started = False, time.time()
@@ -175,7 +177,8 @@ class Lifecycle:
         except TimeoutError as expired:
             if not self.time_limit.is_overrun():
                 raise
-            timeout_error: PlancError = OutOfTime(self.time_limit.seconds)
+            overdue = await self.user_code.describe_overdue_call()
+            timeout_error: PlancError = OutOfTime(self.time_limit.seconds, overdue)
             if delay := self.overload.explain_delay(began):
                 timeout_error = Overloaded(f"inconclusive: {timeout_error.message}, but {delay}")
             raise timeout_error.with_traceback(expired.__traceback__) from expired
@@ -242,6 +245,8 @@ class Lifecycle:
         )
         if completed:
             await self.recovery.commands.verify_passes()
+            if self.replica_survey is not None:
+                await self.replica_survey.complete_accounts()
         self.outcome.conclude(unreached)
         if self.recorder.summary.verdict is ScenarioVerdict.FAILED:
             self.recorder.announce_failures()

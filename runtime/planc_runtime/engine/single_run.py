@@ -32,6 +32,7 @@ from planc_runtime.engine.scenario_folder import (
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.engine.startup.launch_settings import build_programs
 from planc_runtime.engine.startup.private_env_files import private_values
+from planc_runtime.engine.state.known_mistakes import refuse_known_mistake, remember_openings
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.stopwatch import Stopwatch
@@ -87,6 +88,7 @@ def run_once(
             raise Excluded("it is an advisory of a hunt; `-- --runxfail` runs it")
         if options.lacks_opt_in:
             raise _without_opt_in(options.backend)
+        refuse_known_mistake(config, parameters, summary)
         refuse_broken_load(config, parameters, summary)
         backend = find_backend(options.backend)
         ProjectRoot.current = config.root
@@ -141,6 +143,7 @@ def run_once(
             with writing(folder):
                 coverage.store()
     remember_broken_load(config, parameters, summary, notes)
+    remember_openings(config, parameters, summary, notes)
     config.show_end(summary.time_use)
     if not redactor:
         return FinishedRun(summary, notes)

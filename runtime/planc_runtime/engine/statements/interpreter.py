@@ -105,7 +105,9 @@ class Interpreter:
         except CannotRun as error:
             if not any(each.has_fired for each in self._injector.armed):
                 raise
-            verdict = Verdict(Result.FAILED, error.message, evidence=error.help.splitlines())
+            verdict = Verdict(
+                Result.FAILED, error.message, evidence=[error.help] if error.help else []
+            )
             self._recorder.record_expectation(None, NODES_START, verdict, Concern.LIVENESS)
             raise StepFailed(error.message) from None
         await self._injector.finish_armed()
