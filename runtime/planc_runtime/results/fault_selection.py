@@ -100,7 +100,7 @@ def for_story(faults: Iterable[FaultSummary]) -> list[StoryFault]:
     """Describe faults by their real nodes, and count the repetitions of each."""
     reported: dict[str, StoryFault] = {}
     for each in faults:
-        if same := reported.get(text := each.applied or _with_targets(each)):
+        if same := reported.get(text := label_of(each)):
             same.count, same.end = same.count + 1, each.end
             continue
         reported[text] = StoryFault(
@@ -113,8 +113,11 @@ def for_story(faults: Iterable[FaultSummary]) -> list[StoryFault]:
     return list(reported.values())
 
 
-def _with_targets(fault: FaultSummary) -> str:
-    """Earlier releases stored only the statement, which may have a variable for its nodes."""
+def label_of(fault: FaultSummary) -> str:
+    """Return a fault with its nodes, such as "crash n2"."""
+    if fault.applied:
+        return fault.applied
+    # Earlier releases stored only the statement, which may have a variable for its nodes.
     is_named = set(fault.targets) <= set(re.findall(r"[\w.-]+", fault.name))
     return fault.name + ("" if is_named else f" (on {', '.join(fault.targets)})")
 

@@ -321,11 +321,12 @@ def test_a_bar_of_the_counterexample_leads_to_its_operation(page: Any, found: Pa
 def test_logs_scroll_to_the_clicked_time(page: Any, tmp_path: Path) -> None:
     plot = open_page(page, many(tmp_path, 2_000, logs=400))
     lines = page.locator("details[open] .logs .lines").first
+    assert lines.locator(".current .text").text_content() == "line 399"  # The failure.
     before = lines.evaluate("box => box.scrollTop")
     lanes = plot.locator("svg").bounding_box()
     page.mouse.click(lanes["x"] + lanes["width"] * 0.8, lanes["y"] + lanes["height"] - 6)
     settle(page)
-    assert lines.evaluate("box => box.scrollTop") > before
+    assert 0 < lines.evaluate("box => box.scrollTop") < before
     assert lines.locator(".current").count() == 1
     lines.focus()
     chosen = lines.locator(".current .at").text_content()

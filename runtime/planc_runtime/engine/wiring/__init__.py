@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
 from planc_runtime.engine.lifecycle import Lifecycle
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.run_notes import RunNotes
@@ -70,6 +71,7 @@ def assemble(
         recovery,
         _reach(run, checks),
         build_hold(run, monitoring, requests, checks, statements, interpreter),
+        ReplicaSurvey(evidence.final_reads),
     )
 
 

@@ -1,0 +1,182 @@
+"""The last right answer, the first wrong one, the faults between them, and the replicas."""
+
+from __future__ import annotations
+
+import random
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from planc_runtime.checkers import HISTORY_CHECKS, Budget
+from planc_runtime.checkers.account.builder import with_account
+from planc_runtime.checkers.account.replicas import find_write, replicas_of
+from planc_runtime.checkers.linearizable.models import Register
+from planc_runtime.history import History, Operation, Outcome, Result
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.results.failure_text import evidence_rows
+from planc_runtime.results.story_builder import story_of
+from planc_runtime.results.summary import ExpectationSummary, FaultSummary
+from support.histories import Shape, brute_force, history, op, valid_history
+
+LOST = "no-acknowledged-write-lost"
+NODES = ("n1", "n2", "n3")
+FAULTS = [
+    FaultSummary(name=f"fault at {at}", start=at, end=at + 1, hold=InjectionStatus.INSTALLED)
+    for at in (10, 20, 30)
+]
+
+
+def at(time: float, f: str, *args: Any, on: str = "n1", value: Any = None) -> Operation:
+    return op(round(time * 10), f, *args, at=(time, time + 0.01), node=on, value=value)
+
+
+def account(check: str, *operations: Operation) -> dict[str, str]:
+    """Return the text of each label, for a history with three faults."""
+    recorded = history(*operations)
+    verdict = HISTORY_CHECKS[check](recorded, options={}, budget=Budget())
+    witness = with_account(check, verdict, recorded).witness
+    assert witness is not None
+    assert witness.read_at is not None
+    if found := find_write(witness, recorded):
+        witness = replace(witness, replicas=replicas_of(*found, witness.read_at, NODES))
+    failure = ExpectationSummary(line="a.plan:1", text=check, result=Result.FAILED, witness=witness)
+    rows: dict[str, str] = {}
+    for label, text in evidence_rows(story_of(failure, FAULTS)):
+        rows[label] = f"{rows[label]} | {text}" if label in rows else text
+    return rows
+
+
+def named(rows: dict[str, str]) -> list[float]:
+    return [each.start for each in FAULTS if each.name in rows["fault"]]
+
+
+KINDS = {
+    "register": ("write", "x", 7, 7, None),
+    "set": ("add", "x", 7, [7], []),
+    "counter": ("increment", "x", 7, 7, 0),
+}
+
+
+@pytest.mark.parametrize(
+    ("check", "kind"),
+    [
+        *((check, kind) for check in ("linearizable", LOST) for kind in KINDS),
+        ("set-total", "set"),
+        ("counter-total", "counter"),
+    ],
+)
+def test_only_the_fault_between_the_two_answers_is_named(check: str, kind: str) -> None:
+    verb, key, written, right, wrong = KINDS[kind]
+
+    rows = account(
+        check,
+        at(1, verb, key, written),
+        *(at(time, "read", key, value=right) for time in (5, 15)),
+        *(at(time, "read", key, value=wrong) for time in (25, 35)),
+        *(at(40, "final_read", key, on=node, value=wrong) for node in NODES),
+    )
+
+    assert "from 15.000" in rows["last ok"]
+    assert named(rows) == [20]
+    assert "from 25.000" in rows["found"]
+    assert rows["finally"].startswith("lost on every node")
+
+
+def test_the_earliest_violation_may_be_on_a_later_key() -> None:
+    writes = [at(1, "write", "a", 1), at(2, "write", "b", 2)]
+    reads = [at(15, "read", "b"), at(35, "read", "a")]
+    finals = [at(40, "final_read", "a"), at(41, "final_read", "b")]
+
+    for check in ("linearizable", LOST):
+        rows = account(check, *writes, *reads, *finals)
+
+        assert "read b = nothing from 15.000" in rows["found"]
+        assert named(rows) == [10]
+
+
+def test_a_right_answer_of_a_healthy_replica_does_not_clear_a_fault() -> None:
+    rows = account(
+        LOST,
+        at(1, "write", "x", 1),
+        at(10.5, "write", "x", 2),
+        at(15, "read", "x", value=2),
+        at(16, "read", "x", on="n3", value=1),
+        at(40, "final_read", "x", value=2),
+        at(40, "final_read", "x", on="n2", value=2),
+        at(40, "final_read", "x", on="n3", value=1),
+    )
+
+    assert named(rows) == [10]
+    assert rows["finally"] == (
+        "stale on n3, while n1 and n2 have it | n1 and n2 return 2; n3 returns 1"
+    )
+
+
+def test_the_lag_of_a_replica_is_not_taken_for_the_loss() -> None:
+    rows = account(
+        LOST,
+        at(9.8, "write", "x", 1),
+        at(9.9, "read", "x", on="n3"),
+        at(40, "final_read", "x", on="n3"),
+    )
+
+    assert 10 in named(rows)
+    assert rows["finally"].startswith("lost on every node that answered, which is n3")
+
+
+def test_a_stale_read_that_does_not_last_is_no_loss() -> None:
+    reads = [at(15, "read", "x", on="n2"), at(16, "read", "x", on="n2", value=1)]
+
+    rows = account("linearizable", at(1, "write", "x", 1), *reads)
+
+    assert rows["finally"].startswith("stale on n2 for a time, but not lost")
+
+
+@pytest.mark.parametrize(
+    ("start", "words"), [(1, "the symptom needs no fault"), (12, "the symptom may need no fault")]
+)
+def test_a_symptom_without_a_fault_is_called_so(start: float, words: str) -> None:
+    reads = [at(start + 1, "read", "x", value=1), at(start + 2, "read", "x")]
+
+    rows = account("linearizable", at(start, "write", "x", 1), *reads)
+
+    assert words in rows["fault"]
+    assert "suspect the plan" not in rows["found"]
+
+
+def test_a_client_that_never_reads_what_it_wrote_is_suspected() -> None:
+    rows = account("linearizable", at(1, "write", "x", 1), at(2, "read", "x"))
+
+    assert "suspect the plan" in rows["found"]
+
+
+def test_the_first_of_the_lost_messages_is_shown() -> None:
+    sent = [at(time, "enqueue", "q", time) for time in (1, 19, 19.5, 22)]
+    taken = [at(40 + place, "dequeue", "q", value=each) for place, each in enumerate((1, 22, None))]
+
+    rows = account("at-least-once", *sent, *taken)
+
+    assert "enqueue(q, 19)" in rows["request"]
+    assert 10 not in named(rows)
+    assert "sent from 19.000 to 19.500 s" in rows["found"]
+
+
+def test_the_culprit_is_the_first_answer_that_no_order_explains() -> None:
+    violations = 0
+    for seed in range(300):
+        rng = random.Random(seed)
+        shape = Shape(operations=7, values=None, unknown=0.1, kinds=("read", "read", "write"))
+        valid = valid_history(rng, Register(), shape)
+        values = [None, *(o.args[-1] for o in valid if o.f == "write")]
+        answered = [o for o in valid if o.f == "read" and o.outcome is Outcome.OK]
+        changed = {o.index: replace(o, value=rng.choice(values)) for o in answered}
+        operations = [changed.get(o.index, o) for o in valid]
+        verdict = HISTORY_CHECKS["linearizable"](History(operations), options={}, budget=Budget())
+        if verdict.result is not Result.FAILED:
+            continue
+        violations += 1
+        [end] = [each["end"] for each in verdict.data["evidence"]["operations"] if each["culprit"]]
+        earlier = [o for o in operations if o.index not in changed or (o.completed or end) < end]
+        assert brute_force(Register(), earlier), seed
+    assert violations > 100
