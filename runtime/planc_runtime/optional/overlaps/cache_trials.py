@@ -9,11 +9,14 @@ from __future__ import annotations
 import asyncio
 from dataclasses import replace
 
+from planc_runtime.engine.stopwatch import spends
+from planc_runtime.optional.overlaps.cache_entries import CacheEntries
 from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR
 from planc_runtime.optional.overlaps.observer import LATE_WAIT
 from planc_runtime.optional.overlaps.points import before_commits, points_of, tables_of
 from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
 from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.services import Services
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
 from planc_runtime.optional.overlaps.trials import (
@@ -26,6 +29,7 @@ from planc_runtime.optional.overlaps.trials import (
     await_hold,
 )
 from planc_runtime.optional.overlaps.views import Telltale, View, telltale_among
+from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.overlaps import Harm
 
 _WRITE = 1
@@ -37,7 +41,10 @@ _EVICTION_TIME, _COMMIT_DELAY = 0.15, 0.6
 class CacheFill:
     """A `Subject`. Only the plan can say whether a stale entry may stay until it expires."""
 
-    def __init__(self, runner: Runner, read: Entry, write: Entry) -> None:
+    def __init__(
+        self, runner: Runner, read: Entry, write: Entry, services: Services | None = None
+    ) -> None:
+        self._cache = services and CacheEntries(runner, services)
         self._runner, self._read, self._write = runner, read, Write(write)
         self._start = Start(max(write.works_at, read.earliest), write.needs_fresh_records)
         self._views: list[View] = []
@@ -55,6 +62,8 @@ class CacheFill:
         for pause in (0.0, CLOCK_STEP):
             await asyncio.sleep(pause)
             run = await runner.alone(self._start, self._write)
+            if self._cache and runner.session.has_incidents:
+                await self._cache.learn(run.stage, [self._read])
             self._views += [await self._view(run.stage) for _ in range(2)]
         return runner.has_worked(run)
 
@@ -97,11 +106,18 @@ class CacheFill:
     async def _view(self, stage: Stage) -> View:
         return {self._read: await self._runner.sender.send(stage.call_of(self._read))}
 
+    @spends(Phase.REPAIRS)
     async def _expires(self, run: Run) -> bool:
         """A block with incidents gives an entry the same time here as after one of those."""
         runner, now = self._runner, self._runner.observer.now
         end = now() + LONGEST_REPAIR * (runner.is_patient and runner.session.has_incidents)
         while not self._read.expires and now() < end:
+            expires = self._cache and await self._cache.expires_within(
+                run.stage, self._read, end - now()
+            )
+            if expires is not None:
+                self._read.expires = expires
+                break
             await asyncio.sleep(LATE_WAIT)
             self._read.expires = not telltale_among(await self._view(run.stage), self._views)
         return self._read.expires

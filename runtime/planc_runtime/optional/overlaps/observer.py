@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import AsyncIterator, Callable, Collection, Sequence
 from dataclasses import dataclass
 
+from planc_runtime.engine.stopwatch import spending, spends
 from planc_runtime.interfaces.sql_statements import SqlStatement, StatementWatch
 from planc_runtime.optional.databases.contents import Contents, Databases
 from planc_runtime.optional.overlaps.changes import Change, Place, change_between
@@ -14,6 +15,7 @@ from planc_runtime.optional.overlaps.commits import Commits
 from planc_runtime.optional.overlaps.mock_effects import MockEffects
 from planc_runtime.optional.overlaps.relevance import Relevance
 from planc_runtime.optional.overlaps.sql_traces import named_in
+from planc_runtime.results.progress_messages import Phase
 
 SHORT_POLL = 0.003
 LATE_WAIT = 1.5
@@ -21,7 +23,7 @@ LATE_WAIT = 1.5
 POLL = 0.04
 _COMMIT_WAIT = 0.15
 """Some frameworks commit after they have answered."""
-_REPAIR_WAIT, _SWEEPER_WAIT, _REPAIR_POLL = 5.0, 20.0, 0.25
+_REPAIR_WAIT, SWEEPER_WAIT, _REPAIR_POLL = 5.0, 20.0, 0.25
 """Seconds in which a service may repair harm, and the same if it is seen to look for work."""
 
 
@@ -57,6 +59,7 @@ class Observer:
         while self._open_transactions().difference(ended) and self.now() < deadline:  # noqa: ASYNC110
             await asyncio.sleep(SHORT_POLL)
 
+    @spends(Phase.JOBS)
     async def settle(self, quiet: float, longest: float = 0.0) -> Contents:
         """Read until nothing has changed for `quiet` seconds, when it is unknown what will come.
 
@@ -74,17 +77,18 @@ class Observer:
 
     async def drain(self, quiet: float) -> Contents:
         """Wait until a worker has finished a backlog of any length, or seems to have no end."""
-        return await self.settle(quiet, _SWEEPER_WAIT)
+        return await self.settle(quiet, SWEEPER_WAIT)
 
     async def while_repairable(self, tables: Collection[str]) -> AsyncIterator[None]:
         """Yield after each pause, for longer if something queries some tables in the pauses."""
         began, limit = self.now(), _REPAIR_WAIT
         while self.now() < began + limit:
-            await asyncio.sleep(POLL)  # The caller's own statements are still being reported.
-            count = len(self.statements)
-            await asyncio.sleep(_REPAIR_POLL)
+            with spending(Phase.REPAIRS):
+                await asyncio.sleep(POLL)  # The caller's own statements are still being reported.
+                count = len(self.statements)
+                await asyncio.sleep(_REPAIR_POLL)
             if named_in(self.statements[count:], tables):
-                limit = _SWEEPER_WAIT
+                limit = SWEEPER_WAIT
             yield
 
     def _open_transactions(self) -> set[str]:

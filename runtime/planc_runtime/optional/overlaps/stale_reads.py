@@ -6,12 +6,16 @@ import asyncio
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from planc_runtime.engine.stopwatch import spends
 from planc_runtime.optional.overlaps.broken_reads import distinct
+from planc_runtime.optional.overlaps.cache_entries import CacheEntries
 from planc_runtime.optional.overlaps.changes import change_between
 from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR, Incidents
+from planc_runtime.optional.overlaps.observer import SWEEPER_WAIT
 from planc_runtime.optional.overlaps.runs import Runner
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
 from planc_runtime.optional.overlaps.views import Telltale, View, Views, telltales
+from planc_runtime.results.progress_messages import Phase
 
 _POLL, _BRIEF = 0.5, 5.0
 """Seconds between two reads, and those for which a read may lag without a word."""
@@ -33,6 +37,10 @@ class StaleReads:
     """The views after the write without a fault."""
     _changed: set[tuple[Entry, tuple[str, ...]]] = field(default_factory=set)
     """The values that the write changes each time."""
+    _entries: CacheEntries = field(init=False)
+
+    def __post_init__(self) -> None:
+        self._entries = CacheEntries(self.runner, self.incidents.services)
 
     async def run_references(self, start: Start) -> bool:
         """Return whether a read shows the write, also if it has been sent just before."""
@@ -45,6 +53,7 @@ class StaleReads:
             stage, before = await self._filled(start, reads)
             reply = await self.runner.send(stage, self.write)
             await self.runner.conclude(stage, [self.write], [reply])
+            await self._entries.learn(stage, reads)
             views.append(await self._view(stage, reads))
             changes.append({(each.read, each.path) for each in telltales(before, views[-1:])})
         self._after, self._changed = views, changes[0] & changes[1]
@@ -54,8 +63,9 @@ class StaleReads:
         """Prepare a start at which the cache has the answers from before the write."""
         return await self._filled(start, [read for read, _ in self._changed])
 
+    @spends(Phase.REPAIRS)
     async def lag(self, stage: Stage, before: View) -> Lag | None:
-        """Wait until the reads show the write, as they do when an entry expires."""
+        """Wait until the reads show the write, unless Redis tells when its entry expires."""
         incidents, now = self.incidents, self.runner.observer.now
         began, last = now(), None
         old = {(each.read, each.path): each.now for each in telltales(before, self._after)}
@@ -70,14 +80,29 @@ class StaleReads:
             if not stale:
                 break
             last = stale[0]
-            if now() > began + (_BRIEF if last.read in incidents.stale_reads else LONGEST_REPAIR):
-                incidents.stale_reads.add(last.read)
-                return Lag(last, has_ended=False)
+            if (waited := now() - began) > _BRIEF:
+                is_known = last.read in incidents.stale_reads
+                left = LONGEST_REPAIR - waited
+                expires = await self._entries.expires_within(stage, last.read, left)
+                if expires and all(each.read is last.read for each in stale):
+                    break
+                if is_known or waited > self._time_for_repair(expires):
+                    # An unconfirmed alarm costs only its confirmation, which waits for longer.
+                    if self.runner.is_patient or left < 0:
+                        incidents.stale_reads.add(last.read)
+                    return Lag(last, has_ended=False)
             await asyncio.sleep(_POLL)
         if last is None or now() < began + _BRIEF:
             return None
         last.read.expires = True
         return Lag(last, has_ended=True)
+
+    def _time_for_repair(self, expires: bool | None) -> float:
+        """If the entry stays, only a later attempt of the service can still remove it."""
+        services, write = self.incidents.services, self.write.entry
+        if expires is not False or write.late.places or services.workers:
+            return LONGEST_REPAIR
+        return SWEEPER_WAIT if self.runner.is_patient else _BRIEF
 
     async def _filled(self, start: Start, reads: list[Entry]) -> tuple[Stage, View]:
         runner, observer = self.runner, self.runner.observer
