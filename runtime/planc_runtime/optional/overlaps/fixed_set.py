@@ -111,15 +111,19 @@ class FixedSet:
         )
 
     def _late_batches(self) -> list[Batch]:
-        batches = [
-            Batch(next(self._numbers), group, (each,))
-            for each in (Round.INCIDENTS, Round.CRASHES)
-            for group in self._groups_with([each])
+        batches = self._single_trials(Round.INCIDENTS)
+        for group in self._groups_with([Round.CRASHES]):
+            batches.append(Batch(next(self._numbers), group, (Round.CRASHES,)))
+        return batches + self._single_trials(Round.RESTARTS)
+
+    def _single_trials(self, wanted: Round) -> list[Batch]:
+        """An incident mostly waits, so each goes to whichever stack is free."""
+        planned = self._search.planned
+        return [
+            Batch(next(self._numbers), group, (wanted,), turn=turn)
+            for group in self._groups_with([wanted])
+            for turn in sorted({each.turn for each in planned[group] if each.round is wanted})
         ]
-        for group, ranks in enumerate(self._search.planned):
-            turns = sorted({each.turn for each in ranks if each.round is Round.RESTARTS})
-            batches += (Batch(next(self._numbers), group, (Round.RESTARTS,), turn=e) for e in turns)
-        return batches
 
     def _groups_with(self, rounds: Sequence[Round]) -> list[int]:
         """The most promising group comes first."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass
 
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -16,6 +16,7 @@ from planc_runtime.optional.overlaps.points import Point, commits_of_records, po
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.stages import Entry, Stage
 from planc_runtime.optional.overlaps.trials import Trial, Void
+from planc_runtime.plan.requests import Command, Http
 from planc_runtime.plan.upgrades import Upgrade
 from planc_vocabulary.overlaps import Incident
 
@@ -24,6 +25,8 @@ OUTAGE = 1.0
 _ISOLATION = 3.0
 """The same for lost packets, which a caller notices only by its timeout."""
 _MARGIN = 0.1
+_SHORTEST_START = 2.0
+"""The least seconds that a service gets to start if nothing shows how far it is."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,8 +62,8 @@ class IncidentTiming:
             has_failed = call.done() and not self._is_acknowledged(call)
             failed_after = now() - began if has_failed else None
         reply = await call
-        # An attempt that the service has given up may still be on its way.
-        await asyncio.sleep(self.runner.session.quiet)
+        # An attempt that the service has given up may still be on its way, and start a second job.
+        await asyncio.sleep(2 * _MARGIN + self._duration + self._entry.late.seconds)
         return reply, failed_after
 
     async def in_isolation(self) -> Reply:
@@ -84,11 +87,35 @@ class IncidentTiming:
             crashed = [node for node in self.incidents.mortal_for(self._entry) if node not in nodes]
             await self.incidents.crash(crashed)
         if crashed and trial.is_thorough:
-            await services.start_alone(crashed)
+            await self._start_alone(crashed)
             crashed = []
         await services.restart(nodes)
         await services.restart_in_order(crashed)
         return await call
+
+    async def _start_alone(self, nodes: Sequence[ClusterNode]) -> None:
+        """Start nodes, and let them get far enough to miss a server that is down."""
+        for node in nodes:
+            await node.start()
+        starts = {node: node.starts for node in nodes}
+        with suppress(TimeoutError):
+            longest = max(_SHORTEST_START, 1.2 * self.incidents.services.longest_start)
+            async with asyncio.timeout(longest):
+                for node in nodes:
+                    while node.running and node.starts == starts[node]:
+                        if await self._is_serving(node):
+                            break
+                        await asyncio.sleep(2 * _MARGIN)
+                # A service may connect in the background.
+                await asyncio.sleep(OUTAGE / 2)
+
+    async def _is_serving(self, node: ClusterNode) -> bool:
+        """A server may open its port before it loads its code, so only an answer counts."""
+        services, call, ready = self.incidents.services, self._entry.call, node.service.ready
+        if list(call.nodes) == [node]:
+            return await services.has_free_worker(call)
+        has_probe = ready is not None and isinstance(ready.probe, Http | Command)
+        return has_probe and await services.waiter.readiness.passes_probe(node)
 
     async def before_end(self, trial: Trial) -> Reply | None:
         """Return None if the answer waits for the last commit, so that no crash can precede it."""
