@@ -74,6 +74,13 @@ def _run_and_join(
     summary, folder = new_summary(), scenario_folder(declaration.plan.key, test, options)
     config = ScenarioConfig(declaration, options, summary.seed, folder, fallback=fallback)
     summary, runs = _joined(config, parameters, new_summary)
+    needs_closer_look = any(each.notes.needs_closer_look for each in runs)
+    if needs_closer_look and _is_unsettled(summary, Doubt.UNAWAITED_JOBS):
+        config, wall = replace(config, follows_each_write=True), summary.wall
+        summary, runs = _joined(config, parameters, new_summary)
+        summary.wall += wall
+        with writing(folder):
+            summary.write(folder)
     while _is_unsettled(summary, Doubt.ONLY_REFUSALS):
         if not (found := _repeats(config, parameters, new_summary).usual_refusals(summary, runs)):
             break

@@ -38,6 +38,8 @@ class Doubt(Enum):
     """Each failure is a refusal, which the load may also cause without faults."""
     MISSED_STEP = auto()
     """The I/O step of a fault never came, but neighbouring steps did."""
+    UNAWAITED_JOBS = auto()
+    """`explore together` has not waited after each write, and then saw a sign of a job."""
 
 
 class NextRun(Enum):
@@ -49,6 +51,7 @@ class NextRun(Enum):
     WITH_PATIENCE = auto()
     WITHOUT_FAULTS = auto()
     AT_NEIGHBOURING_STEPS = auto()
+    FOLLOWING_EACH_WRITE = auto()
 
 
 class Finished(NamedTuple):
@@ -73,6 +76,7 @@ _REMEDIES = {
     Doubt.DEFERRED_OUTAGE: NextRun.WITH_PATIENCE,
     Doubt.ONLY_REFUSALS: NextRun.WITHOUT_FAULTS,
     Doubt.MISSED_STEP: NextRun.AT_NEIGHBOURING_STEPS,
+    Doubt.UNAWAITED_JOBS: NextRun.FOLLOWING_EACH_WRITE,
 }
 
 
@@ -96,7 +100,7 @@ def _stands_despite(doubt: Doubt, finished: Finished) -> bool:
             if finished.is_trial and verdict is ScenarioVerdict.PASSED:
                 return True
             return finished.is_certain or verdict not in (*JUDGED, ScenarioVerdict.ERROR)
-        case Doubt.TURNED_AWAY | Doubt.LEFT_OPEN:
+        case Doubt.TURNED_AWAY | Doubt.LEFT_OPEN | Doubt.UNAWAITED_JOBS:
             return verdict not in JUDGED
         case Doubt.LEFTOVERS:
             return verdict is ScenarioVerdict.PASSED

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field, replace
 from decimal import Decimal
 from typing import NamedTuple
 
+from planc_runtime.engine.stopwatch import spends
 from planc_runtime.optional.databases.contents import Contents
 from planc_runtime.optional.overlaps.changes import (
     Aspect,
@@ -27,6 +28,7 @@ from planc_runtime.optional.overlaps.commits import Commits
 from planc_runtime.optional.overlaps.ledger import STEP, CommittedChange, Kind, Ledger
 from planc_runtime.optional.overlaps.observer import LATE_WAIT, POLL
 from planc_runtime.optional.overlaps.relevance import RowMarks
+from planc_runtime.results.progress_messages import Phase
 
 _GRACE = 0.05
 """Seconds. A job may end with what no table shows, such as the release of a lock in Redis."""
@@ -118,6 +120,7 @@ class Progress(NamedTuple):
     """The time until the last awaited thing that has come."""
 
 
+@spends(Phase.JOBS)
 async def await_jobs(
     ledger: Ledger,
     jobs: Sequence[ExpectedCommits],

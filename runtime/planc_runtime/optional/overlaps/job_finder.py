@@ -4,11 +4,14 @@ periodic writes.
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
+from planc_runtime.engine.stopwatch import spends
+from planc_runtime.errors import Inconclusive
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.cell_values import NOW
 from planc_runtime.optional.overlaps.changes import (
@@ -17,14 +20,18 @@ from planc_runtime.optional.overlaps.changes import (
     Place,
     change_between,
     parts_of,
+    tables_at,
 )
 from planc_runtime.optional.overlaps.commits import Commits
 from planc_runtime.optional.overlaps.expected_commits import Effect, ExpectedCommits, await_jobs
+from planc_runtime.optional.overlaps.kept_watch import IdleWatch
 from planc_runtime.optional.overlaps.ledger import CommittedChange, Kind, Ledger, Recording
 from planc_runtime.optional.overlaps.periodic_writes import PeriodicWrites
+from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start
 from planc_runtime.plan.overlaps import DeclaredJob
+from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.overlaps import JOB_WINDOW
 
 LONGEST_DELAY = 5.5
@@ -33,6 +40,8 @@ _COINCIDENCE = 0.1
 """The chance of a periodic write during a request below which two such writes in a row are no
 coincidence.
 """
+_FRACTION = re.compile(r"\d\.\d|\d{13}")
+"""What a time has if it is more exact than a second."""
 
 Repeat = Callable[[Entry, Start], Awaitable[Stage | None]]
 """Sends a write again, and returns the state before it unless that fails."""
@@ -44,6 +53,13 @@ async def send_from_home(repeat: Repeat, entry: Entry) -> Stage | None:
     if not entry.needs_fresh_records:
         stage = await repeat(entry, Start(entry.works_at, is_fresh=False))
     return stage or await repeat(entry, Start(entry.works_at, is_fresh=True))
+
+
+class NeedsCloserLook(Inconclusive):
+    """Ends a run that has not followed its writes, so that the next one does."""
+
+    def __init__(self) -> None:
+        super().__init__("the writes may have jobs, which this run has not awaited")
 
 
 class FirstRun(NamedTuple):
@@ -60,6 +76,14 @@ class JobFinder:
     """A run without trials awaits no jobs."""
     unfollowed: Collection[str] = ()
     """The calls of which a replay knows that they have no job."""
+    may_hurry: bool = False
+    """Whether one `LateWorkWatch` after the block may take the place of each write's window."""
+    hurried: dict[Entry, float] = field(default_factory=dict)
+    """The writes that are left to it, each with the time of its response."""
+    needs_closer_look: bool = False
+    earlier_watch: Callable[[], IdleWatch | None] = lambda: None
+    """Returns that of the first stack or of the last run, once there is one."""
+    idle_watch: IdleWatch | None = None
     seconds: float = 0.0
     """The time spent on finding jobs, which a block's `for` does not count."""
     periodic_writes: PeriodicWrites = field(default_factory=PeriodicWrites)
@@ -80,14 +104,35 @@ class JobFinder:
     def window_of(self, write: Entry) -> float:
         return max(self.window, self._declared_time(write))
 
+    @spends(Phase.WATCH)
     async def follow(self, write: Entry, recording: Recording) -> None:
-        """Go on recording until the end of a write's window."""
+        """Go on recording until the end of a write's window. Raises NeedsCloserLook."""
         if write.call.name in self.unfollowed:
             return
-        left = recording.answered + self.window_of(write) - self.ledger.observer.now()
+        if any(each.is_late for each in recording.changes) or not self._shows_sql(recording):
+            self.look_closer()
+        if self.may_hurry:
+            self.hurried[write] = recording.answered
+            # Within the same second, the next call could not be seen to renew such a time.
+            window = CLOCK_STEP if _has_whole_seconds(recording) else 0.0
+        else:
+            self._last_write, window = write, self.window_of(write)
+        left = recording.answered + window - self.ledger.observer.now()
         await recording.follow(left)
         self.seconds += max(0.0, left)
-        self._last_write = write
+
+    def look_closer(self) -> None:
+        """Follow each write from now on. Raises NeedsCloserLook if that is too late for one."""
+        self.needs_closer_look, self.may_hurry = True, False
+        if self.hurried:
+            raise NeedsCloserLook
+
+    def _shows_sql(self, recording: Recording) -> bool:
+        """Only its queries show a job for which a later write has left nothing to do."""
+        observer = self.ledger.observer
+        if any(each.is_embedded for each in observer.statements):
+            return False
+        return not recording.changes or any(each.sql for each in observer.statements)
 
     def note(self, entry: Entry, stage: Stage, recording: Recording) -> None:
         """Keep the first run of a call, and attribute to the call all but the periodic writes."""
@@ -96,7 +141,10 @@ class JobFinder:
         whole = Effect(change, observer.effects.count() - stage.sent)
         self._first_runs[entry] = FirstRun(recording, whole, tuple(observer.statements))
         self._attribute(entry, self._first_commits(entry))
+        if any(each.is_late for each in recording.changes):
+            self.look_closer()
 
+    @spends(Phase.WATCH)
     async def watch_end(self) -> None:
         """Follow the last write for longer, and watch the idle system if anything came late."""
         if self._last_write is not None:
@@ -105,8 +153,17 @@ class JobFinder:
             await recording.follow(left)
             self.seconds += max(0.0, left)
             self._after_last_write = recording.changes
-            await self._watch_idle_if_needed()
+            await self._watch_idle_if_needed(self._quiet_time(self._last_write))
 
+    def _quiet_time(self, last_write: Entry) -> float:
+        """Return for how long nothing has changed, which counts as a watch of the idle system."""
+        changes = (e for run in self._first_runs.values() for e in run.recording.changes)
+        times = (each.time for each in (*changes, *self._after_last_write))
+        since = max(self._first_runs[last_write].recording.answered, *times, 0.0)
+        # The watch must still be long enough to show the polls that change nothing.
+        return min(LONGEST_DELAY, self.ledger.observer.now() - since)
+
+    @spends(Phase.WATCH)
     async def confirm(self, writes: Sequence[Entry], calls: Sequence[Entry], send: Repeat) -> None:
         """Keep the commits that follow each write reliably, and stop comparing other changes."""
         if not self.is_sought:
@@ -160,16 +217,43 @@ class JobFinder:
             if not any(e.call.name == job.call and job.table in e.late.tables for e in entries)
         ]
 
-    async def _watch_idle_if_needed(self) -> None:
-        late = (e for run in self._first_runs.values() for e in run.recording.changes if e.is_late)
-        if self._has_watched_idle or not (self._after_last_write or any(late)):
+    def clusters_at_work(self, write: Entry) -> set[str]:
+        """Return the clusters that have committed a change of a write or of its job."""
+        own = self._own_changes(write) if write in self._first_runs else ()
+        of_request = (kind for each in own if not each.is_late for kind in each.kinds if kind.sql)
+        return {kind.cluster for kind in (*of_request, *write.late.commits)}
+
+    async def _watch_idle_if_needed(self, quiet: float = 0.0) -> None:
+        if self._has_watched_idle or not self._late_parts(PeriodicWrites()):
             return
-        began = self.ledger.observer.now()
-        self._after_last_write += await self.periodic_writes.watch(self.ledger)
+        began, self.needs_closer_look = self.ledger.observer.now(), True
+        if self._fitting_watch() is None:
+            self._after_last_write += await self.periodic_writes.watch(
+                self.ledger, quiet, is_needless=lambda: self._fitting_watch() is not None
+            )
+        if earlier := self._fitting_watch():
+            self.periodic_writes = earlier.periodic_writes
+        self.idle_watch = IdleWatch(self.periodic_writes, self._late_parts(self.periodic_writes))
         self._has_watched_idle = True
         self.seconds += self.ledger.observer.now() - began
         for entry in self._first_runs:
             self._attribute(entry, self._first_commits(entry))
+
+    def _late_parts(self, apart_from: PeriodicWrites) -> set[Place]:
+        late = (e for run in self._first_runs.values() for e in run.recording.changes if e.is_late)
+        return {e.part for e in (*late, *self._after_last_write) if not apart_from.explain(e)}
+
+    def _fitting_watch(self) -> IdleWatch | None:
+        """Return an earlier watch, unless something new has come or a timer has a call's table.
+
+        In such a table, only the rows of this stack tell the timer from the call.
+        """
+        if (earlier := self.earlier_watch()) is None:
+            return None
+        periodic, other = earlier
+        tables = tables_at(other).union(*(each.at_response.tables for each in self._first_runs))
+        is_apart = tables.isdisjoint(tables_at(periodic.places))
+        return earlier if is_apart and self._late_parts(periodic).issubset(other) else None
 
     def _own_changes(self, entry: Entry) -> list[CommittedChange]:
         """A worker's poll that shares a read with a request does not make that request a job."""
@@ -332,6 +416,11 @@ def renews_time(place: Place, change: Change) -> bool:
         return False
     before, _ = change.rows[place.table, place.row]
     return bool(before.get(place.column))
+
+
+def _has_whole_seconds(recording: Recording) -> bool:
+    times = (str(time) for each in recording.changes for time in each.change.times.values())
+    return not all(map(_FRACTION.search, times))
 
 
 def _parts_of_writes(writes: Iterable[Entry]) -> set[Place]:

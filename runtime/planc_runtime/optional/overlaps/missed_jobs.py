@@ -1,8 +1,8 @@
 """The search for jobs that the run in order has missed, because their worker was still starting.
 
 Neither a probe nor a connection proves that a worker takes jobs, but the commits of a job do. A
-write is therefore sent once more after the trials if some cluster had not done a job by its first
-run.
+write is therefore sent once more after the trials if some cluster had committed nothing for a call
+by its first run.
 """
 
 from __future__ import annotations
@@ -26,12 +26,19 @@ class MissedJobs:
     refused: list[Entry] = field(default_factory=list)
     """The writes that no longer work, and so show nothing."""
 
-    async def find(self, writes: Sequence[Entry], uncalled: Iterable[str]) -> None:
-        """Send the writes again for which one of some nodes may have started too late."""
-        clusters, suspects = set(map(self.job_finder.ledger.cluster_of, uncalled)), {}
+    def in_doubt(self, writes: Sequence[Entry], uncalled: Iterable[str]) -> dict[Entry, set[str]]:
+        """Return the writes for which some nodes may have started too late, with their clusters."""
+        clusters, found = set(map(self.job_finder.ledger.cluster_of, uncalled)), {}
         for write in sorted(writes, key=lambda each: each.position):
-            clusters = clusters - {kind.cluster for kind in write.late.commits}
-            if clusters and (changes := await self._further_work(write, clusters)):
+            if clusters := clusters - self.job_finder.clusters_at_work(write):
+                found[write] = clusters
+        return found
+
+    async def find(self, writes: Sequence[Entry], uncalled: Iterable[str]) -> None:
+        """Send the writes again that are in doubt."""
+        suspects = {}
+        for write, clusters in self.in_doubt(writes, uncalled).items():
+            if changes := await self._further_work(write, clusters):
                 suspects[write] = clusters, {each.part for each in changes}
         if suspects:
             # The timers of a late worker have begun late too.

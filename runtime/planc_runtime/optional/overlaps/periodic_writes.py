@@ -3,19 +3,41 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
+from planc_runtime.engine.stopwatch import spends
 from planc_runtime.optional.databases.contents import Contents, Row
 from planc_runtime.optional.overlaps.cell_values import masked
 from planc_runtime.optional.overlaps.changes import Aspect, Place
 from planc_runtime.optional.overlaps.ledger import CommittedChange, Kind, Ledger
 from planc_runtime.optional.overlaps.relevance import RowMarks
+from planc_runtime.results.progress_messages import Phase
 
 LONGEST_PERIOD = 10.5
 """Seconds. A slower timer rarely fires both in a trial and in its confirmation."""
 _SHORTEST_REPETITION = 1.1
 """Seconds. Within one second, a time would seem to be the same in each period."""
+
+
+class Recurrence(NamedTuple):
+    """How the idle system has changed one part, and how often."""
+
+    kinds: frozenset[Kind] = frozenset()
+    times: int = 0
+
+    @classmethod
+    def of(cls, changes: Sequence[CommittedChange]) -> Recurrence:
+        return cls(frozenset(kind for each in changes for kind in each.kinds), len(changes))
+
+    def includes(self, committed: CommittedChange) -> bool:
+        """Without SQL, any of the senders of simultaneous commits may have made a change."""
+        if not (self.kinds and committed.kinds):
+            return bool(self.times)
+        if all(kind.sql for kind in committed.kinds):
+            return committed.kinds <= self.kinds
+        return not committed.kinds.isdisjoint(self.kinds)
 
 
 @dataclass(slots=True)
@@ -27,22 +49,30 @@ class PeriodicWrites:
     idle: set[Kind] = field(default_factory=set)
     """The statements that need no call, whether or not they change something."""
     renewed: set[tuple[str, str]] = field(default_factory=set)
-    _changes: dict[Place, list[CommittedChange]] = field(default_factory=dict)
+    recurrences: dict[Place, Recurrence] = field(default_factory=dict)
 
-    async def watch(self, ledger: Ledger) -> list[CommittedChange]:
-        """Learn from the idle system, and return the changes that did not recur."""
+    @spends(Phase.WATCH)
+    async def watch(
+        self, ledger: Ledger, quiet: float = 0.0, is_needless: Callable[[], bool] = lambda: False
+    ) -> list[CommittedChange]:
+        """Learn from the idle system, and return the changes that did not recur.
+
+        `quiet` is the time for which nothing has changed already.
+        """
         recording = await ledger.from_now()
-        await recording.follow(LONGEST_PERIOD)
+        await recording.follow(LONGEST_PERIOD - quiet, until=is_needless)
+        if recording.changes:
+            await recording.follow(quiet, until=is_needless)
         first = list(recording.changes)
 
         def later() -> list[CommittedChange]:
             return recording.changes[len(first) :]
 
-        if first:
+        if first and not is_needless():
             await recording.follow(_SHORTEST_REPETITION)
             await recording.follow(
                 LONGEST_PERIOD - _SHORTEST_REPETITION,
-                until=lambda: len(_recurring(first, later())) == len(first),
+                until=lambda: len(_recurring(first, later())) == len(first) or is_needless(),
             )
         self._learn(_recurring(first, later()), _recurring(later(), first), recording.contents)
         self.idle |= recording.without_effect
@@ -57,7 +87,7 @@ class PeriodicWrites:
             rows = [committed.change.rows[part.table, e.row][0] for e in committed.places if e.row]
             if rows and all(map(marks.match, rows)):
                 return True
-        if not _is_made_like(committed, self._changes.get(part, ())):
+        if not self.recurrences.get(part, Recurrence()).includes(committed):
             return False
         if marks and part.aspect is Aspect.ADDED:
             return all(map(marks.match, committed.change.added[part.table]))
@@ -65,14 +95,14 @@ class PeriodicWrites:
 
     def expected_in(self, part: Place, seconds: float) -> float:
         """Return how many periodic writes change a part in some time, at most."""
-        return len(self._changes.get(part, ())) * seconds / LONGEST_PERIOD
+        return self.recurrences.get(part, Recurrence()).times * seconds / LONGEST_PERIOD
 
     def _learn(
         self, first: Sequence[CommittedChange], later: Sequence[CommittedChange], tables: Contents
     ) -> None:
         for part in {each.part for each in first}:
             old, new = ([e for e in each if e.part == part] for each in (first, later))
-            self._changes[part] = old + new
+            self.recurrences[part] = Recurrence.of(old + new)
             self.idle.update(kind for each in old + new for kind in each.kinds)
             cells = {place for each in old for place in each.places}
             has_same_cells = part.aspect is Aspect.CELL and all(e.places <= cells for e in new)
@@ -92,17 +122,7 @@ def _recurring(
     by_part = defaultdict(list)
     for each in others:
         by_part[each.part].append(each)
-    return [each for each in changes if _is_made_like(each, by_part[each.part])]
-
-
-def _is_made_like(committed: CommittedChange, others: Sequence[CommittedChange]) -> bool:
-    """Without SQL, any of the senders of simultaneous commits may have made a change."""
-    kinds = {kind for each in others for kind in each.kinds}
-    if not (kinds and committed.kinds):
-        return bool(others)
-    if all(kind.sql for kind in committed.kinds):
-        return committed.kinds <= kinds
-    return not committed.kinds.isdisjoint(kinds)
+    return [each for each in changes if Recurrence.of(by_part[each.part]).includes(each)]
 
 
 def _common_values(

@@ -6,12 +6,14 @@ restores one of these states, or else repeats the earlier steps to make fresh re
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import takewhile
 from typing import Any
 
+from planc_runtime.engine.stopwatch import spends
 from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.optional.databases.contents import Contents, Counters, DatabaseError
@@ -42,6 +44,7 @@ from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, State, l
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.expr import Expr, NamedValue, var
 from planc_runtime.plan.overlaps import ExploreTogether
+from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.overlaps import UNTESTED
 
 _QUIET, _WORKER_QUIET = 0.15, 1.2
@@ -92,6 +95,8 @@ class Session:
         self._limits: dict[Start, State] = {}
         self._restore_error: str | None = None
         self._restore_mocks = observer.effects.checkpoint()
+        self.sent_before_restore = Counter[Place]()
+        """The requests that the mocks had when the last restore took them back."""
         self._results: dict[str, Expr] = {}
         self.stages = 0
         """The number of starts that have been prepared. Each replaces the one before."""
@@ -117,7 +122,14 @@ class Session:
         return min(each for each in self._states if each > entry.position)
 
     async def run(self) -> None:
-        """Run the block in order, as far as its calls work."""
+        """Run the block in order, as far as its calls work. Raises NeedsCloserLook."""
+        try:
+            await self._run()
+        except StepFailed:
+            self.job_finder.look_closer()  # The step may need what a job adds to an answer.
+            raise
+
+    async def _run(self) -> None:
         if self.may_start_over():
             self._first_counters = await self._databases.counters()
         available: dict[str, int] = {}
@@ -195,6 +207,7 @@ class Session:
         except DatabaseError as error:
             self._restore_error = str(error)
             raise RestoreFailed from None
+        self.sent_before_restore = self._observer.effects.count()
         await self._sender.return_to(state.checkpoint)
 
     async def _restore(self, contents: Contents) -> None:
@@ -255,6 +268,8 @@ class Session:
         self.entries[position] = entry
         await self._sender.log_in(call)
         await self._observe(entry, await self._remember(position), self.quiet)
+        if not is_served(entry.reply):
+            self.job_finder.look_closer()  # The call may need the job of an earlier write.
         if is_broken(entry.reply) and (self._before_slow_work or self.has_incidents):
             self._must_work_in_order.add(entry)
         elif is_refusal(entry.reply) and self._before_slow_work and self.may_restore:
@@ -305,6 +320,7 @@ class Session:
         observer.relevance.bookkeeping.learn_input(entry.change, arguments)
         observer.relevance.bookkeeping.learn_shown(entry.change, values_in(entry.reply) - arguments)
 
+    @spends(Phase.WATCH)
     async def _follow(self, write: Entry, recording: Recording, quiet: float) -> None:
         is_awaited = quiet and write.call.name not in self.skipped
         if is_awaited and not (recording.changes or write.is_link):
@@ -383,9 +399,13 @@ class Session:
             return None
         with suppress(NoFreshRecords, RestoreFailed):
             stage = await self.stage(start)
-            if entry.acknowledgement.matches(await self._sender.send(stage.call_of(entry))):
+            if await self.is_acknowledged(stage, entry):
                 return stage
         return None
+
+    async def is_acknowledged(self, stage: Stage, entry: Entry) -> bool:
+        """Send a call, and return whether it is answered as at first."""
+        return entry.acknowledgement.matches(await self._sender.send(stage.call_of(entry)))
 
     def _has_worked(self, entry: Entry) -> bool:
         """A refusal with the status 200 may still renew its session, or leave a line in a log."""
