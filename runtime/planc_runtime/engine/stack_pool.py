@@ -1,6 +1,6 @@
 """The folder through which an `explore together` gets further stacks from the session's scheduler.
 
-The scenario's own stack has the number 1. It says whether it wants further ones, and the scheduler
+The scenario's own stack has the number 1. It says how many stacks it can use, and the scheduler
 says how the scenario has ended on each of them.
 """
 
@@ -11,6 +11,8 @@ import os
 from dataclasses import dataclass
 from pathlib import Path
 from typing import NamedTuple
+
+from planc_host.system_calls.resources import usable_cpus
 
 COUNT_VARIABLE = "PLANC_STACKS"
 """Fixes the number of stacks, whatever the load of the host is."""
@@ -31,14 +33,15 @@ class StackPool:
         return self.folder / "socket"
 
     @property
-    def is_wanted(self) -> bool:
-        return (self.folder / "wanted").exists()
+    def wanted(self) -> int:
+        """The number of stacks, including the first, that the remaining trials can use."""
+        file = self.folder / "wanted"
+        return int(file.read_bytes()) if file.exists() else 1
 
-    def set_wanted(self, is_wanted: bool) -> None:
-        if is_wanted:
-            (self.folder / "wanted").touch()
-        else:
-            (self.folder / "wanted").unlink(missing_ok=True)
+    def want(self, stacks: int) -> None:
+        draft = self.folder / "wanted.draft"
+        draft.write_text(str(stacks), "utf-8")
+        draft.replace(self.folder / "wanted")
 
     def note_end(self, number: int, end: StackEnd) -> None:
         draft = self.folder / "draft"
@@ -49,6 +52,11 @@ class StackPool:
         """Return None until the scenario has ended on that stack."""
         file = self.folder / str(number)
         return StackEnd(*json.loads(file.read_bytes())) if file.exists() else None
+
+
+def stacks_to_fill_host() -> int:
+    """Return how many stacks keep all cores busy with overlaps, which seldom wait for long."""
+    return len(usable_cpus()) + 1
 
 
 def required_stacks() -> range | None:

@@ -15,7 +15,6 @@ from tempfile import TemporaryDirectory
 
 import pytest
 
-from planc_host.system_calls.resources import usable_cpus
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.scenario_folder import alias_of, remove_data
 from planc_runtime.engine.stack_pool import StackEnd, StackPool, required_stacks
@@ -49,13 +48,8 @@ def may_divide(declaration: ScenarioDeclaration, options: Options) -> bool:
 
 
 def _numbers() -> range:
-    """Most trials keep a core busy, however idle the host looks while the stacks prepare.
-
-    One more stack uses the time in which the others wait for a lock or sit out an incident.
-    """
     required = required_stacks()
-    most = min(len(usable_cpus()) + 1, _MOST_STACKS)
-    return range(2, most + 1) if required is None else required
+    return range(2, _MOST_STACKS + 1) if required is None else required
 
 
 class FurtherStacks:
@@ -73,7 +67,9 @@ class FurtherStacks:
 
     @property
     def wants_another(self) -> bool:
-        return bool(self._numbers) and self.pool.is_wanted
+        if not self._numbers:
+            return False
+        return self.pool.wanted >= (2 if required_stacks() else self._numbers[0])
 
     def next_options(self) -> Options:
         number = self._numbers.pop(0)

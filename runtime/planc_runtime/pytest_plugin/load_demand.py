@@ -6,6 +6,7 @@ fault, and runs that start then starve each other later.
 
 from __future__ import annotations
 
+import math
 from collections import Counter
 from collections.abc import Callable, Sequence
 from statistics import fmean
@@ -18,6 +19,8 @@ _SAMPLE = 1.0
 """The seconds of load after which the demand of a plan counts as known."""
 _MEMORY = 5.0
 """The seconds of load in a recent average. Readings include other programs, whose bursts pass."""
+_RUN_MEMORY = 30.0
+"""The same for whole runs, whose starts and trials should both be in it."""
 _CAPACITY = 0.9
 """The share of the CPUs that all loads together may need."""
 _CROWDED_CAPACITY = 0.6
@@ -65,6 +68,8 @@ class LoadDemand:
         self._last = read()
         self._was_steady = False
         self._samples: dict[str, _Usage] = {}
+        self._busy = self._run_seconds = 0.0
+        """The host's busy time and the time of all runs, in which older readings count less."""
 
     def observe(self, running: Sequence[Activity]) -> None:
         """Attribute the CPU time since the last call to the loads, unless a cluster is changing."""
@@ -73,6 +78,9 @@ class LoadDemand:
         is_steady = all(each.phase not in _UNSTEADY for each in running)
         was_steady, self._was_steady, self._last = self._was_steady, is_steady, now
         elapsed = now.time - last.time
+        kept = math.exp(-elapsed / _RUN_MEMORY)
+        self._busy = self._busy * kept + now.busy - last.busy
+        self._run_seconds = self._run_seconds * kept + elapsed * len(running)
         if not (is_steady and was_steady and elapsed):
             return
         share = (now.busy - last.busy) / elapsed
@@ -82,6 +90,10 @@ class LoadDemand:
 
     def is_known(self, plan: str) -> bool:
         return self._samples.get(plan, _Usage()).seconds >= _SAMPLE
+
+    def fits_like_the_others(self, running: Sequence[Activity]) -> bool:
+        """Return whether one more run fits, if all need what an average one has needed so far."""
+        return (len(running) + 1) * self._busy < _CAPACITY * self._run_seconds
 
     def has_room(self, running: Sequence[Activity], further: Activity) -> bool:
         """Return whether a further scenario is expected to get its CPU time."""

@@ -43,7 +43,7 @@ from planc_runtime.backends.catalog import BUILT_IN, traits_of
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE
 from planc_runtime.engine.scenario_folder import alias_of
-from planc_runtime.engine.stack_pool import required_stacks
+from planc_runtime.engine.stack_pool import required_stacks, stacks_to_fill_host
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.errors import CannotRun
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
@@ -243,7 +243,7 @@ class Scheduler:
         for run in self._running:
             if run.stacks is None or not run.stacks.wants_another:
                 continue
-            if required_stacks() is None and not self._has_room(run.item):
+            if required_stacks() is None and not self._has_room_for_stack(run):
                 return False
             if (seat := self._neighbours.admit(imported_declaration(run.item))) is None:
                 run.stacks.give_up()
@@ -253,6 +253,14 @@ class Scheduler:
             run.stacks.add(options, fork, partial(self._leave, seat, self._admission.admit()))
             return True
         return False
+
+    def _has_room_for_stack(self, run: _Run) -> bool:
+        """The host looks idle while stacks prepare, so beyond its cores, their past use counts."""
+        assert run.stacks is not None
+        is_beyond_cores = 1 + run.stacks.running >= stacks_to_fill_host()
+        if is_beyond_cores and not self._demand.fits_like_the_others(self._activities()):
+            return False
+        return self._has_room(run.item)
 
     def _leave(self, seat: Path, slot: Slot) -> Departure:
         self._admission.release(slot)

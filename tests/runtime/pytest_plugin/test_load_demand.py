@@ -41,6 +41,20 @@ def test_the_load_decides_and_not_the_start(share, most):
     assert not host.demand.has_room(runs(most), FURTHER)
 
 
+@pytest.mark.parametrize(("share", "fits"), [(0.2, True), (0.6, True), (0.7, False)])
+def test_a_fourth_stack_fits_if_three_have_mostly_waited(share, fits):
+    host, stacks = Host(), runs(3, Phase.INCIDENTS, has_load=False)
+    host.spend(20, share, stacks)
+    assert host.demand.fits_like_the_others(stacks) == fits
+
+
+def test_a_pause_of_busy_stacks_makes_no_room():
+    host, stacks = Host(), runs(3, Phase.TRIALS, has_load=False)
+    host.spend(20, 1.0, stacks)
+    host.spend(3, 0.0, stacks)
+    assert not host.demand.fits_like_the_others(stacks)
+
+
 def test_each_plan_is_measured():
     host = Host()
     host.spend(2, 0.1, runs(2))

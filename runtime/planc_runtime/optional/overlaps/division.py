@@ -2,6 +2,9 @@
 
 A stack that has begun a group keeps it, because it has the serial runs that the group's trials are
 compared with. If a stack is lost, none of its results count, and the others repeat its batches.
+
+Incidents come last on each stack, because they may end its sessions. A further stack that has no
+group does not wait for the others to get there, and its results stay hidden until they are due.
 """
 
 from __future__ import annotations
@@ -50,6 +53,11 @@ class Division:
         self._on_result = on_result
         self._joined = asyncio.Event()
         self._queue: list[Batch] = []
+        self._running: dict[Stack, tuple[Batch, asyncio.Task[BatchResult]]] = {}
+        self._due: set[Batch] = set()
+        self._last: set[Batch] = set()
+        self._ahead: set[Stack] = set()
+        """The stacks that have begun with the last batches, and therefore get no others."""
         self._owners: dict[int, Stack] = {}
         self._used: set[Stack] = set()
         self.discarded_alarms: list[Alarm] = []
@@ -58,7 +66,11 @@ class Division:
     @property
     def results(self) -> dict[Batch, BatchResult]:
         """They are in the order of the batches, whichever stack was quicker."""
-        return {batch: self._done[batch][1] for batch in sorted(self._done)}
+        return {batch: self._done[batch][1] for batch in sorted(self._done.keys() & self._due)}
+
+    @property
+    def single_trials_left(self) -> int:
+        return sum(batch.turn is not None for batch in self._queue)
 
     def groups_of(self, stack: Stack) -> list[int]:
         return [group for group, owner in self._owners.items() if owner is stack]
@@ -86,12 +98,18 @@ class Division:
         for group in self.groups_of(stack):
             del self._owners[group]
 
-    async def run(self, batches: Sequence[Batch]) -> None:
-        """Return when all batches so far have their results."""
+    def announce_last(self, batches: Sequence[Batch]) -> None:
+        """Let idle stacks begin with the batches that the last `run` will ask for."""
+        self._last = set(batches)
         self._queue += batches
-        running: dict[Stack, tuple[Batch, asyncio.Task[BatchResult]]] = {}
+
+    async def run(self, batches: Sequence[Batch]) -> None:
+        """Return when all batches that any `run` has asked for have their results."""
+        self._queue += (each for each in batches if each not in self._last)
+        self._due.update(batches)
+        running = self._running
         try:
-            while self._queue or running:
+            while self._due - self._done.keys():
                 self._joined.clear()
                 for stack in self._stacks:
                     if stack not in running and (batch := self._take(stack)):
@@ -100,19 +118,31 @@ class Division:
                     await self._await_change([task for _, task in running.values()])
                 for stack in [stack for stack, (_, task) in running.items() if task.done()]:
                     self._collect(stack, *running.pop(stack))
-        finally:
+        except BaseException:
             tasks = [task for _, task in running.values()]
             for task in tasks:
                 task.cancel()
             await asyncio.gather(*tasks, return_exceptions=True)
+            raise
 
     def _take(self, stack: Stack) -> Batch | None:
-        for batch in sorted(self._queue):
-            if batch.turn is not None or self._owners.setdefault(batch.group, stack) is stack:
-                self._queue.remove(batch)
-                self._used.add(stack)
-                return batch
-        return None
+        batch = next((each for each in sorted(self._queue) if self._may_take(stack, each)), None)
+        if batch is not None:
+            self._queue.remove(batch)
+            self._used.add(stack)
+            if batch.turn is None:
+                self._owners[batch.group] = stack
+            if batch not in self._due:
+                self._ahead.add(stack)
+        return batch
+
+    def _may_take(self, stack: Stack, batch: Batch) -> bool:
+        if batch not in self._due:
+            is_free = stack is not self._stacks[0] and not self.groups_of(stack)
+            return is_free and batch.turn is not None
+        if stack in self._ahead and batch not in self._last:
+            return False
+        return batch.turn is not None or self._owners.get(batch.group, stack) is stack
 
     async def _await_change(self, tasks: Sequence[asyncio.Task[BatchResult]]) -> None:
         joining = asyncio.create_task(self._joined.wait())

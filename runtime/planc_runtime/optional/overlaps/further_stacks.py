@@ -15,7 +15,7 @@ from contextlib import closing, suppress
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from planc_runtime.engine.stack_pool import StackPool, required_stacks
+from planc_runtime.engine.stack_pool import StackPool, required_stacks, stacks_to_fill_host
 from planc_runtime.engine.stopwatch import spends
 from planc_runtime.optional.overlaps.conclusion import Conclusion, Observations
 from planc_runtime.optional.overlaps.division import Batch, BatchResult, Division, StackLost
@@ -29,6 +29,8 @@ from planc_runtime.plan.location import SourceLocation
 from planc_runtime.results.progress_messages import Phase
 
 _POLL = 0.05
+_INCIDENTS_PER_STACK = 5
+"""About so many trials with an incident take as long as a new stack needs to get ready."""
 
 
 class _Finish(NamedTuple):
@@ -68,6 +70,7 @@ class FirstStack:
         self._joined: list[_FurtherStack] = []
         self._prepared = asyncio.Event()
         self._outline: object = None
+        self._has_sure_trials = True
         self._begin_division()
 
     async def invite(self) -> None:
@@ -79,7 +82,7 @@ class FirstStack:
         if self._pool is not None and self._server is None and is_own:
             with suppress(OSError):  # The path may be too long for a socket.
                 self._server = await asyncio.start_unix_server(self._greet, self._pool.socket)
-                self._pool.set_wanted(True)
+                self._ask_for_stacks()
 
     async def run(self) -> None:
         await self.invite()
@@ -92,7 +95,7 @@ class FirstStack:
 
     def close(self) -> None:
         if self._pool is not None:
-            self._pool.set_wanted(False)
+            self._pool.want(1)
         if self._server is not None:
             self._server.close()
         for link in self._links:
@@ -102,8 +105,24 @@ class FirstStack:
 
     def _begin_division(self) -> None:
         self._own = OwnStack(self._search)
-        self._division = Division(self._own, lambda: self._search.on_alarm(self._set.alarms))
+        self._division = Division(self._own, self._note_result)
         self._set = FixedSet(self._search, self._division)
+
+    def _note_result(self) -> None:
+        self._search.on_alarm(self._set.alarms)
+        self._ask_for_stacks()
+
+    def _ask_for_stacks(self) -> None:
+        if self._pool is None or self._server is None:
+            return
+        incidents = self._division.single_trials_left
+        if not self._prepared.is_set():
+            # Any call may turn out to be a write.
+            calls = sum(step.call is not None for step in self._search.block.steps)
+            incidents = calls * len(self._search.incidents.faults)
+        # After the sure trials, a new stack would be ready too late for the other overlaps.
+        least = stacks_to_fill_host() if self._has_sure_trials else 1
+        self._pool.want(max(least, incidents // _INCIDENTS_PER_STACK))
 
     async def _run(self) -> None:
         search = self._search
@@ -113,9 +132,8 @@ class FirstStack:
         try:
             await self._await_required_stacks()
             await self._set.run_sure_trials()
-            if self._pool is not None:
-                # A stack that started now would be ready too late to be of much use.
-                self._pool.set_wanted(False)
+            self._has_sure_trials = False
+            self._ask_for_stacks()
             await self._set.run_the_rest()
             await self._settle_accounts()
         except BaseException:
