@@ -11,6 +11,7 @@ from planc_runtime.optional.overlaps import trial_list
 from planc_runtime.optional.overlaps.changes import Aspect
 from planc_runtime.optional.overlaps.incidents import Incidents
 from planc_runtime.optional.overlaps.invariants import Violation
+from planc_runtime.optional.overlaps.reached_services import needless_incidents
 from planc_runtime.optional.overlaps.repeatability import turns_to_fresh_records
 from planc_runtime.optional.overlaps.runs import Runner
 from planc_runtime.optional.overlaps.services import Services
@@ -70,6 +71,10 @@ class Search:
         self.writes = list(runs)
         self.subjects = await subjects.without_incidents(runs)
         self.subjects += subjects.with_incidents(self.incidents, runs)
+        needless = await needless_incidents(self.runner, self.incidents, self.subjects)
+        for subject, trials in needless.items():
+            self._list(subject, trials, trial_list.NOT_NEEDED)
+            subject.pending = [each for each in subject.pending if each not in trials]
         self.planned = [[trial.rank for trial in each.pending] for each in self.subjects]
 
     async def at_limit(self, entry: Entry) -> list[Subject]:

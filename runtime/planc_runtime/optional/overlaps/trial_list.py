@@ -11,6 +11,8 @@ if TYPE_CHECKING:
     from planc_runtime.optional.overlaps.trials import Alarm, Subject, Trial
 
 NO_DIFFERENCE, ALLOWED, VOID, LEFT_OUT = "no difference", "allowed", "tested nothing", "left out"
+NOT_NEEDED = "not needed"
+"""The write and its job do not use the service of the incident."""
 
 
 class ListedTrial(NamedTuple):
