@@ -58,7 +58,8 @@ async def main(node):
                     sink.close()
                 else:
                     text = answer(*(words if words[0] in ("n2", "n3") else ["n1", *words])) + "\\n"
-                writer.write(f"HTTP/1.1 200 -\\r\\nContent-Length: {len(text)}\\r\\n\\r\\n{text}".encode())
+                head = f"HTTP/1.1 200 -\\r\\nContent-Length: {len(text)}\\r\\n\\r\\n"
+                writer.write((head + text).encode())
         except (OSError, asyncio.IncompleteReadError):
             writer.close()
 
@@ -75,6 +76,7 @@ cluster store {{ nodes 3 of server }}
 client kv over http on port http {{
   {operations}
   timeout 1s
+  route   each  # Otherwise the clients gather at one node, and may never read a stale one.
 }}
 workload load on store {{
   client  kv

@@ -58,6 +58,7 @@ from planc_runtime.checkers.verdicts import truncate_evidence, vacuous, violated
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from planc_runtime.history.operation import READS
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.interfaces.text_conversion import number_text
 from planc_vocabulary.excuses import UNSUPPORTED_KEY
 from planc_vocabulary.result_kinds import LOST
 
@@ -190,8 +191,9 @@ def _miscounted(key: KeyHistory) -> Verdict | None:
         value, least, most = number(canonical(read.value)), tally.least(read), tally.most(read)
         # A high value may mean that the counter started above zero, unless a read rules that out.
         if value < least or (value > most and decrements and any(map(fits, key.answered))):
-            bound = f"at least {least:g}" if value < least else f"at most {most:g}"
-            measured = f"acknowledged changes were lost: {key.name} is {value:g}, not {bound}"
+            side, bound = ("least", least) if value < least else ("most", most)
+            wrong = f"{key.name} is {number_text(value)}, not at {side} {number_text(bound)}"
+            measured = f"acknowledged changes were lost: {wrong}"
             lines, first = [describe(read), *tally.sums(read)], tally.first_acknowledged(read)
             return violated(_EXPECTATION, measured, [read], lines, against=first, symptom=LOST)
     return None

@@ -49,19 +49,18 @@ class Conflict:
 
 
 def first_conflict(summary: ScenarioSummary) -> Conflict | None:
-    """Return the diagram of the first failure that has an account or a cycle."""
-    for reported in stories_of(summary):
-        failure, story = reported.rounds[0], reported.story
-        # The summary does not hold the faults of the scenario's other run.
-        if failure.result is not Result.FAILED or failure.run is not None:
-            continue
-        proof = failure.data.get("evidence")
-        # The request that a node did not answer before its exit contradicts nothing.
-        if story.witness and (failure.witness or proof):
-            return Conflict(failure, _account(story, story.witness))
-        if isinstance(proof, dict) and (steps := _cycle(proof, summary.faults)):
-            return Conflict(failure, steps)
-    return None
+    """Return the diagram of the first failure, if that has an account or a cycle."""
+    first = next(iter(stories_of(summary)), None)
+    # The summary does not hold the faults of the scenario's other run.
+    if first is None or first.rounds[0].result is not Result.FAILED or first.rounds[0].run:
+        return None
+    failure, story = first.rounds[0], first.story
+    proof = failure.data.get("evidence")
+    # The request that a node did not answer before its exit contradicts nothing.
+    if story.witness and (failure.witness or proof):
+        return Conflict(failure, _account(story, story.witness))
+    steps = _cycle(proof, summary.faults) if isinstance(proof, dict) else []
+    return Conflict(failure, steps) if steps else None
 
 
 def _account(story: Story, witness: Witness) -> list[Step]:

@@ -38,8 +38,7 @@ def story_of(
         return _race(failure)
     faults = fault_selection.disturbances(faults)
     witness = failure.witness or _witness_in(failure)
-    is_undecided = failure.result is Result.INCONCLUSIVE and not witness
-    chosen = [] if is_undecided else _faults(failure, witness, faults)
+    chosen = _faults(failure, witness, faults)
     between = fault_selection.between_answers(witness, faults) if witness else chosen
     rollbacks = [line for each in chosen if each in between for line in each.describe_rollback()]
     return Story(
@@ -59,6 +58,8 @@ def story_of(
 def _faults(
     failure: ExpectationSummary, witness: Witness | None, faults: Sequence[FaultSummary]
 ) -> list[FaultSummary]:
+    if failure.kind is ResultKind.KNOWN_SYMPTOM:
+        return []  # The failure that it repeats has them.
     if failure.kind is ResultKind.UNEXPECTED_EXIT and failure.at is not None:
         return fault_selection.before_exit(faults, failure.data.get(NODE, ""), failure.at)
     if witness:

@@ -12,7 +12,8 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
-from planc_runtime.history import History, Operation, Outcome, Result, Verdict
+from planc_runtime.checkers.account.builder import with_account
+from planc_runtime.history import History, Operation, Outcome, Result
 from support import malformed_histories
 from support.histories import failed, history, op, unknown
 
@@ -58,18 +59,19 @@ def operations(draw: st.DrawFn) -> History:
 def test_every_checker_returns_a_verdict_and_evidence_for_a_failure(
     name: str, made: History
 ) -> None:
-    _check_answer(made, HISTORY_CHECKS[name](made, options={}, budget=Budget(10_000)))
+    _check_answer(name, made)
 
 
 @settings(max_examples=40, deadline=None)
 @given(seed=st.integers(0, 2**32))
 def test_every_checker_tolerates_malformed_operations(seed: int) -> None:
     made = malformed_histories.scribbled_history(seed)
-    for run_check in HISTORY_CHECKS.values():
-        _check_answer(made, run_check(made, options={}, budget=Budget(10_000)))
+    for name in HISTORY_CHECKS:
+        _check_answer(name, made)
 
 
-def _check_answer(made: History, verdict: Verdict) -> None:
+def _check_answer(name: str, made: History) -> None:
+    verdict = HISTORY_CHECKS[name](made, options={}, budget=Budget(10_000))
     assert verdict.measured
     json.dumps(verdict.data)
     if verdict.result is Result.FAILED:
@@ -79,6 +81,8 @@ def _check_answer(made: History, verdict: Verdict) -> None:
         assert {bar["id"] for bar in picture["operations"]} <= known
         assert picture["edges"] or picture["kind"] == "operations"
         assert picture["operations"]
+        witness = with_account(name, verdict, made).witness
+        assert witness is None or witness.right_at <= witness.wrong_at
 
 
 @pytest.mark.process

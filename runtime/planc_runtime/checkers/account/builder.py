@@ -18,6 +18,8 @@ from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.witness import Answer, Witness
 from planc_vocabulary.final_read_properties import OF_FINAL_STATE
 
+_OF_WRITES = {"linearizable", *OF_FINAL_STATE} - {"ordered-per-sender"}
+"""The properties that a missed write violates."""
 _LAG = 1.0
 """A check of the final state allows replicas to lag. So a node that has never returned a write may
 miss it for this many seconds before its answer counts as the first wrong one."""
@@ -40,7 +42,7 @@ def with_account(prop: str, verdict: Verdict, history: History) -> Verdict:
     The account of any other violation has the operations of its counterexample.
     """
     proof = verdict.data.get("evidence")
-    if not proof or (prop != "linearizable" and prop not in OF_FINAL_STATE):
+    if not proof or prop not in _OF_WRITES:
         return verdict
     history = as_single_steps(normalize_history(history))
     if any(each.f in TAKES for each in history):

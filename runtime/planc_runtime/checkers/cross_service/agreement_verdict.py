@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import islice, product
 from typing import Any
 
 from planc_runtime.checkers.counterexample import counterexample_data
@@ -14,6 +15,7 @@ from planc_runtime.checkers.witnesses import at_edge_of_loss
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
 from planc_runtime.history.witness import Witness
+from planc_runtime.plan.value_diff import hidden_difference
 from planc_runtime.plan.value_formatting import show
 from planc_vocabulary.excuses import UNCOMPARED_FIELD
 from planc_vocabulary.result_kinds import UNREADABLE, ResultKind
@@ -147,7 +149,9 @@ def _results(subject: ComparedPart) -> str:
         f"{call} returned {_shown(values)}"
         for call, values in zip(subject.calls, subject.comparison.values, strict=True)
     )
-    return f"{first}, and {second}"
+    pairs = product(*(values.values() for values in subject.comparison.values))
+    hidden = (hidden_difference("the first", one, "the second", other) for one, other in pairs)
+    return "; ".join([f"{first}, and {second}", *islice(filter(None, hidden), 1)])
 
 
 def _shown(values: Values) -> str:

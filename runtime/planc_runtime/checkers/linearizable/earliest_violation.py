@@ -37,7 +37,7 @@ def earliest_violation(
     def is_invalid(call: Call) -> bool:
         return violation_in(calls_until(model, calls, call.end)) is not None
 
-    last = max((call for call in found.calls if call.certain), key=lambda call: call.end)
+    last = _last_answer(model, found)
     answers = [c for c in calls if c.certain and not c.synthetic and c.end <= last.end]
     answers.sort(key=lambda call: call.end)
     if answers and is_invalid(answers[-1]):
@@ -51,11 +51,17 @@ def earliest_violation(
         elif earliest := violation_in([*known, *later]) or violation_in(known):
             # What has "never" left a queue by then may still leave it.
             scope = "" if is_register else f" (in the history up to {seconds(first.end[0])} s)"
-            proof = _as_recorded(earliest.calls, calls)
+            proof, first = _as_recorded(earliest.calls, calls), _last_answer(model, earliest)
             found = replace(earliest, reason=earliest.reason + scope, calls=proof, culprit=first)
     if found.culprit not in found.calls:
         found = replace(found, culprit=last)
     return with_contradiction(found, calls) if isinstance(model, Register) else found
+
+
+def _last_answer(model: Model, found: Violation) -> Call:
+    """Of simultaneous responses, return that of a read."""
+    certain = (call for call in found.calls if call.certain)
+    return max(certain, key=lambda call: (call.end, model.pure(call)))
 
 
 def calls_until(model: Model, calls: Sequence[Call], moment: Moment) -> list[Call]:

@@ -5,6 +5,7 @@ They follow all checks and stay out of the history, so they change no verdict an
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
@@ -12,6 +13,7 @@ from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.evidence.key_reader import Arguments, KeyReader
 from planc_runtime.engine.task_groups import run_concurrently
+from planc_runtime.errors import PlancError
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result
@@ -73,7 +75,9 @@ class ReplicaSurvey:
 async def _ask_each_node(reader: KeyReader, arguments: Arguments) -> list[Operation]:
     """A node that redirects the read gives no answer of its own."""
     trial = replace(reader, history=History())
-    await run_concurrently(trial.read([arguments], node, _RETRY) for node in reader.running_nodes)
+    # An error of the client must not replace the failure that these reads only explain.
+    with suppress(PlancError):
+        await run_concurrently(trial.read([arguments], e, _RETRY) for e in reader.running_nodes)
     return trial.history.operations
 
 

@@ -28,6 +28,7 @@ from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.requests import Http
+from planc_runtime.results.account_rows import without_fault
 from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.story import Story
 from planc_runtime.results.story_builder import period_of, story_of
@@ -72,11 +73,14 @@ class StoryDetails:
             for _, each in filter(None, (sent, read)):
                 line = line_about(each, self._logs_on_path({each.display_node or ""}))
                 story.logs += [line] if line and line not in story.logs else []
-            if read and not self.faults:
+            if read and without_fault(story, story.witness):
                 story.notes += self._role_of(read[1].display_node)
         for reason, stopped in self.phases.majority_outages.items():
             if reason in failure.evidence:
                 self._add_outage(story, stopped)
+        is_located = story.witness or story.exchanges or period_of(failure)
+        if failure.result is Result.INCONCLUSIVE and not is_located:
+            return story  # No operation and no time connects a log line with it.
         if failure.kind in _EXITS:
             story.found = self._end_of_log(failure)
         if failure.kind in _EXITS or "lines" in failure.data:
@@ -127,8 +131,6 @@ class StoryDetails:
         end = self.phases.now() if failure.at is None else failure.at
         if witness := story.witness:
             start, end = witness.sent, witness.answered or witness.sent
-        elif failure.result is Result.INCONCLUSIVE:
-            start = 0.0
         elif failure.concern is Concern.LIVENESS or failure.kind in _EXITS:
             start = min((each.start for each in story.faults), default=0.0)
         else:
