@@ -166,6 +166,19 @@ def test_a_job_that_no_trial_awaits_is_untested(on_postgres, tmp_path):
     assert 'untested by web_client.create_entry in "notices"' in summary.expectations[-1].measured
 
 
+def test_a_script_that_fails_before_its_first_write_gets_no_plan(tmp_path):
+    require_sandbox(tmp_path)
+    shutil.copy(ledger.__file__, tmp_path)
+    (tmp_path / "use.py").write_text(USE.partition("for path")[0] + 'send("/")\nsend("/absent")')
+
+    for options in (("--record", "python3 use.py"), ()):
+        status, output = planc(tmp_path, *COMMAND, "--env", "MODE=healthy", *options)
+
+        assert status == 2, output
+        assert "`python3` exited with status 1 before it had sent a write" in output
+        assert not list(tmp_path.glob("plans/*"))
+
+
 def test_another_option_reuses_the_recording_and_an_early_answer_fails(tmp_path):
     record(tmp_path)
     (tmp_path / "use.py").unlink()

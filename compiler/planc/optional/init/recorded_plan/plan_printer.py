@@ -238,7 +238,8 @@ class RecordedPlan:
             elif request.purpose is Purpose.WRITE:
                 others.append(f"{title}: it changed no table before its answer")
             elif set(tables).difference(self.replayed.stores.session_tables):
-                others.append(f"{title}: it changes {', '.join(tables)}, so a run may test it too")
+                rule = "a run tests it as a write unless it only counts views"
+                others.append(f"{title}: it changes {', '.join(tables)}, so {rule}")
         guesses = [
             f"{slot.name} in {request.step.label} "
             f"from {self.replayed.bound.steps[given.step].label}"
