@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 
 from planc_runtime.optional.overlaps import answer_values
 from planc_runtime.optional.overlaps.answer_values import Orders
-from planc_runtime.optional.overlaps.answers import is_broken
+from planc_runtime.optional.overlaps.answers import is_broken, is_throttled
 from planc_runtime.optional.overlaps.broken_reads import BrokenReads
 from planc_runtime.optional.overlaps.flow_requests import SentRequests, requests_of
 from planc_runtime.optional.overlaps.lost_jobs import lost_jobs
@@ -22,12 +22,12 @@ from planc_runtime.optional.overlaps.oracle import (
     Serial,
     judge_effects,
     judge_overlap,
+    possible_orders,
 )
-from planc_runtime.optional.overlaps.points import cached_reads
 from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.stages import Write
-from planc_runtime.optional.overlaps.trials import Advisory, Alarm
+from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Excuse
 from planc_runtime.optional.overlaps.views import Order, Telltale, View, Views
 from planc_vocabulary.overlaps import Harm
 
@@ -116,12 +116,24 @@ class PairJudge:
     async def _alarms(self, alarm: Alarm, *, were_apart: bool) -> list[Alarm]:
         run = alarm.run
         if self._is_one_call(run):
-            return []
+            return [replace(alarm, kind=Excuse.DOUBLE_CLICK)]
         effects = judge_effects(self.outcome(run), self.serial, were_apart=were_apart)
         found = [replace(alarm, kind=effects.harm, places=effects.places)] if effects else []
         if of_state := await self._judge_state(alarm):
             found.append(of_state)
-        return found or self._server_error(alarm)
+        return found or self._server_error(alarm) or self._excuse(alarm)
+
+    def _excuse(self, alarm: Alarm) -> list[Alarm]:
+        """Return why a trial has passed, if it does not end exactly as a serial order does."""
+        outcome, serial = self.outcome(alarm.run), self.serial
+        if not possible_orders(outcome, serial):
+            return [replace(alarm, kind=Excuse.DOUBLE_CLICK)]
+        if batched := judge_effects(outcome, serial, were_apart=True):
+            return [replace(alarm, kind=Excuse.BATCHED_REQUEST, places=batched.places)]
+        has_tested = any(outcome.acknowledged) and not any(map(is_throttled, alarm.run.replies))
+        if has_tested and (minor := self._difference(alarm.run)):
+            return [replace(alarm, kind=Excuse.BOOKKEEPING, places=minor.places)]
+        return []
 
     async def _judge_state(self, alarm: Alarm) -> Alarm | None:
         runner, run = self.runner, alarm.run
@@ -182,23 +194,20 @@ class PairJudge:
         return is_as_one and answer_values.name_one_new_row(run, in_series)
 
     async def _view(self, run: Run, *, has_right_tables: bool) -> View:
-        """If the tables are right, only a cache can make a read differ."""
-        if not has_right_tables:
-            return await self.views.read(run.stage)
-        reads = self.runner.session.reads
-        cached = {read for each in run.writes for read in cached_reads(reads, each.entry)}
-        if cached and self.runner.is_patient:
-            async for _ in self.runner.observer.while_repairable(()):
-                pass
-        return await self.views.read(run.stage, among=cached)
+        """If the tables are right, a confirmation gives a cache the time to follow them."""
+        if has_right_tables and self.runner.is_patient:
+            return await self.views.await_usual(run.stage, run.stage.start, self._orders_like(run))
+        return await self.views.read(run.stage)
+
+    def _orders_like(self, run: Run) -> list[Order]:
+        """Return the serial runs that leave the same tables, or else all that may apply."""
+        (a, b), now = run.writes, self.outcome(run).facts
+        runs = zip(((a,), (b,), (a, b), (b, a)), self.serial, strict=True)
+        return [order for order, outcome in runs if outcome.facts == now] or self._orders(run)
 
     async def _stale_read(self, alarm: Alarm, view: View) -> Alarm | None:
         run = alarm.run
-        (a, b), now = run.writes, self.outcome(run).facts
-        runs = zip(((a,), (b,), (a, b), (b, a)), self.serial, strict=True)
-        view = {read: reply for read, reply in view.items() if read.is_cached}
-        orders = [order for order, outcome in runs if outcome.facts == now] or self._orders(run)
-        if telltale := await self.views.telltale(view, run.stage.start, orders):
+        if telltale := await self.views.telltale(view, run.stage.start, self._orders_like(run)):
             return replace(alarm, kind=Harm.STALE_READ, culprit=telltale.read, telltale=telltale)
         return None
 
