@@ -85,7 +85,7 @@ class Subjects:
                     subjects.append(SavingRead(self.runner, read, entry))
             for read in cached_reads(session.reads, entry):
                 if self._is_selected(read, entry) and read.earliest <= entry.works_at:
-                    subjects.append(CacheFill(self.runner, read, entry))
+                    subjects.append(CacheFill(self.runner, read, entry, self.services))
         return subjects
 
     def with_incidents(self, incidents: Incidents, runs: dict[Entry, Run]) -> list[Subject]:
