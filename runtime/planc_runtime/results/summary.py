@@ -317,6 +317,8 @@ class ScenarioSummary(Record):
     """The lines that say where nodes hang, or why that is unknown."""
     logged: list[str] = Field(default_factory=list)
     """The errors that the nodes logged, grouped and counted. It is empty for a pass."""
+    logged_with_error: list[str] = Field(default_factory=list)
+    """What the nodes logged up to the first of `errors`, if no result has a story."""
     reach: list[Reached] = Field(default_factory=list)
     added: dict[Added, int] = Field(default_factory=dict)
     """The requests that planc sent besides the loads and steps of the plan."""

@@ -24,6 +24,7 @@ from planc_runtime.engine.statements.first_start import faults_at_first_start
 from planc_runtime.engine.statements.run_block import Block, BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.step_runner import StepRunner
+from planc_runtime.engine.stopwatch import spending
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.history.verdict import Concern, Result, Verdict
@@ -226,7 +227,8 @@ class Interpreter:
 
     async def cluster(self, name: str, *members: Nodes, **settings: Any) -> Cluster:
         declared = declaration_builders.cluster(name, *members, **settings)
-        await self._launcher.launch([declared])
+        with spending(Phase.START):
+            await self._launcher.launch([declared])
         return declared
 
     async def wait(self, seconds: Any) -> None:

@@ -35,6 +35,7 @@ async def explore(
     if seconds != 0 and search.services.workers:
         with spending(Phase.WORKERS):
             await workers.wait(search.services.workers, session.quiet)
+        search.services.find_listeners()
     began = now()
     missed_jobs = MissedJobs(session.job_finder, session.send_again)
     conclusion = Conclusion(config, recorder, block, search, workers, missed_jobs)
