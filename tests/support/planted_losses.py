@@ -165,7 +165,7 @@ def main(seeds: range) -> None:
     print(f"the fault is named: {sum(each.start in each.named for each in trials)}")
     print(f"no other is named: {sum(each.named == [each.start] for each in trials)}")
     print(f"faults named in all: {sum(len(each.named) for each in trials)}")
-    print(f"stale and lost are told apart: {sum(each.has_right_words for each in trials)}")
+    print(f"the words for stale and lost are right: {sum(each.has_right_words for each in trials)}")
 
 
 if __name__ == "__main__":

@@ -73,5 +73,5 @@ class Witness:
     @property
     def wrong_at(self) -> float:
         """The time by which the harm was certainly done."""
-        times = (self.sent, self.answered, self.until, self.read_at)
+        times = (self.sent, self.until, self.answered if self.read_at is None else self.read_at)
         return max(each for each in times if each is not None)

@@ -133,6 +133,20 @@ def test_a_stale_read_that_does_not_last_is_no_loss() -> None:
     assert rows["finally"].startswith("stale on n2 for a time, but not lost")
 
 
+def test_a_write_that_was_read_before_its_response_must_not_vanish() -> None:
+    rows = account(
+        "linearizable",
+        op(0, "write", "x", 1, at=(10.1, 25), node="n1"),
+        at(10.2, "read", "x", value=1),
+        at(10.4, "read", "x", on="n3"),
+        at(26, "read", "x", value=1),
+    )
+
+    assert "wrote x = 1" in rows["request"]
+    assert named(rows) == [10]
+    assert rows["finally"].startswith("stale on n3, while n1 has it")
+
+
 @pytest.mark.parametrize(
     ("start", "words"), [(1, "the symptom needs no fault"), (12, "the symptom may need no fault")]
 )

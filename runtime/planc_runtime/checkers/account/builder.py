@@ -80,12 +80,23 @@ def _of_invalid_read(
     """The checker has already chosen the earliest wrong answer."""
     miss = next(_misses(keys, culprits), None)
     if miss is None:
+        _require_what_was_read(keys, against)
+        miss = next(_misses(keys, culprits), None)
+    if miss is None:
         return None
     if any(each.index == against and not precedes(each, miss.read) for each in history):
         return None  # It has returned a write that failed, or that had not begun.
     named = (each for each in miss.writes if each.index == against)
     write = next(named, None) or max(miss.writes, key=invocation)
     return _account(miss.data, write, miss.read, witness_of(write, miss.writes))
+
+
+def _require_what_was_read(keys: Sequence[ExpectedData], index: int | None) -> None:
+    """A write that one read has returned must not vanish, even before it is acknowledged."""
+    for data in keys:
+        for read in (each for each in data.reads if each.index == index):
+            for write in [each for each in data.attempts if data.shows(read, each)]:
+                data.require(write, completion(read))
 
 
 def _of_lasting_loss(keys: Sequence[ExpectedData], proof: Collection[int | None]) -> Witness | None:

@@ -13,7 +13,7 @@ from planc_runtime.checkers.durability_coverage_check import stored
 from planc_runtime.checkers.key_histories import KeyHistory, contents, holds
 from planc_runtime.checkers.linearizable.container_models import number
 from planc_runtime.checkers.operation_formatting import describe, describe_missing, value_text
-from planc_runtime.checkers.realtime_order import completion, invocation, precedes
+from planc_runtime.checkers.realtime_order import Moment, completion, invocation, precedes
 from planc_runtime.history import Operation, Outcome
 from planc_vocabulary.phrases import plural
 
@@ -23,8 +23,13 @@ class ExpectedData(Protocol):
 
     changes: list[Operation]
     """The acknowledged operations that a read must reflect."""
+    attempts: list[Operation]
+    """The same, with those whose outcome is unknown."""
     reads: list[Operation]
     """The successful reads, in the order of their responses."""
+
+    def require(self, write: Operation, since: Moment) -> None:
+        """Expect a write in all later reads, because one has returned it before its response."""
 
     def shows(self, read: Operation, write: Operation) -> bool:
         """Return whether a read proves that its node had a write."""
@@ -55,7 +60,17 @@ def missed_by(data: ExpectedData, read: Operation) -> list[Operation]:
 class _Data:
     def __init__(self, changes: list[Operation], key: KeyHistory) -> None:
         self.changes = [each for each in changes if each.outcome is Outcome.OK]
+        self.attempts = changes
         self.reads = sorted(key.answered, key=completion)
+        self._required: dict[int, Moment] = {}
+
+    def require(self, write: Operation, since: Moment) -> None:
+        self._required[id(write)] = min(since, completion(write))
+        if write.outcome is not Outcome.OK:
+            self.changes.append(write)
+
+    def _is_due(self, write: Operation, read: Operation) -> bool:
+        return self._required.get(id(write), completion(write)) < invocation(read)
 
     def describe(self, read: Operation, write: Operation) -> str:
         return describe(read)
@@ -77,7 +92,7 @@ class _Register(_Data):
 
     def lacks(self, read: Operation, write: Operation) -> bool:
         writers = self._writers.get(canonical(read.value), ())
-        return precedes(write, read) and all(
+        return self._is_due(write, read) and all(
             precedes(each, write) or precedes(read, each) for each in writers
         )
 
@@ -98,7 +113,7 @@ class _Collection(_Data):
         return holds(self._latest[1], write)
 
     def lacks(self, read: Operation, write: Operation) -> bool:
-        if not precedes(write, read) or self.shows(read, write):
+        if not self._is_due(write, read) or self.shows(read, write):
             return False
         undoing = (*self._clearing, *self._removes.get(canonical(write.args[-1]), ()))
         return all(precedes(each, write) or precedes(read, each) for each in undoing)

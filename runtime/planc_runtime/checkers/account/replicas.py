@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from math import inf, nextafter
 
 from planc_runtime.checkers.account.builder import data_of_keys, request_text
 from planc_runtime.checkers.account.expected_data import ExpectedData
@@ -15,7 +16,7 @@ from planc_runtime.history.witness import Holding, Replica, Witness
 def find_write(witness: Witness, history: History) -> tuple[ExpectedData, Operation] | None:
     """Return the write of an account with the data of its key, if a history has it."""
     for data in data_of_keys(as_single_steps(normalize_history(history))):
-        for write in data.changes:
+        for write in data.attempts:
             is_it = write.invoked == witness.sent and request_text(write) == witness.call
             # The writes of a transaction share its time and its text.
             wrong = (e for e in data.reads if e.invoked == witness.read_at)
@@ -28,6 +29,7 @@ def replicas_of(
     data: ExpectedData, write: Operation, since: float, nodes: Sequence[str]
 ) -> list[Replica]:
     """Judge each node by its answers from the first wrong one on, which began at `since`."""
+    data.require(write, (nextafter(since, -inf), 0))
     reads = [each for each in data.reads if each.invoked >= since]
     wrong_until = max((each.invoked for each in reads if data.lacks(each, write)), default=since)
     replicas = []
