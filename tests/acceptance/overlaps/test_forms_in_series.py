@@ -55,6 +55,9 @@ def test_a_form_that_picks_another_record_passes_and_a_racy_check_of_a_version_f
     (tmp_path / "plans").mkdir()
     (tmp_path / "plans/bookmarks.plan").write_text(PLAN)
 
-    summary = run(tmp_path, "--on", "local")
+    correct = run(tmp_path, "--on", "local", "--calls", "site.refresh,site.edit")
+    racy = run(tmp_path, "--on", "local", "--calls", "site.star,site.star")
 
-    assert findings(summary) == ['lost-update by site.star in "shelves"']
+    assert correct.verdict == "passed"
+    assert "other requests" in [e.name for each in correct.expectations for e in each.excuses]
+    assert findings(racy) == ['lost-update by site.star in "shelves"']
