@@ -15,8 +15,8 @@ from itertools import pairwise
 from typing import Any
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.report.fault_labels import label_of
 from planc_runtime.report.node_role_timeline import class_of
+from planc_runtime.results.fault_selection import label_of
 from planc_runtime.results.summary import FaultSummary
 
 LETTER = 7.0

@@ -13,9 +13,9 @@ from typing import Any
 
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.report.fault_labels import label_of
 from planc_runtime.report.node_role_timeline import class_of
 from planc_runtime.report.plain_text import format_value
+from planc_runtime.results.fault_selection import label_of
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary
 
 WIDTH, HEIGHT = 1000.0, 150.0

@@ -12,7 +12,6 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.report import inline_assets
-from planc_runtime.report.fault_labels import label_of
 from planc_runtime.report.flow_summary import flow_rows
 from planc_runtime.report.model import PlanReport, ScenarioReport
 from planc_runtime.report.node_logs import HEAD, TAIL, Log, read_logs
@@ -28,6 +27,7 @@ from planc_runtime.report.operation_columns import (
     read_columns,
 )
 from planc_runtime.results.failure_text import stories_of
+from planc_runtime.results.fault_selection import label_of
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.result_kinds import ResultKind
 

@@ -179,7 +179,7 @@ def reason_rows(summary: ScenarioSummary) -> list[Row]:
     if failures_of(summary) or not {each.kind for each in summary.reasons} & WITHOUT_SERVICE:
         return []
     errors = (row for each in summary.errors[:1] for row in exchange_rows(each))
-    return [*errors, *(Row("log", each) for each in summary.logged[:2])]
+    return [*errors, *(Row("log", each) for each in summary.logged_with_error[:2])]
 
 
 def background_rows(summary: ScenarioSummary) -> list[Row]:

@@ -352,7 +352,8 @@ def test_a_scenario_that_waits_forever_times_out(
     )
     summary = play('await s.python("stuck:forever")')
     assert summary.verdict is ScenarioVerdict.FAILED
-    assert summary.because == "tiny.plan:11: the scenario did not end within 5 s"
+    where = "python stuck:forever did not return (stuck.py:3)"
+    assert summary.because == f"tiny.plan:11: the scenario did not end within 5 s: {where}"
 
 
 @pytest.mark.system

@@ -55,10 +55,9 @@ def refuse_known_mistake(
             continue
         for path in map(opening.timeout, dict.fromkeys(("", _preparation(config)))):
             if (earlier := _timed_out(path)) and earlier.test != summary.test:
-                cause = earlier.because.partition("\n")[0]
                 raise NeverWorked(
                     f"not started, because it begins like the scenario at {earlier.line}, "
-                    f"which has waited in vain: {cause}"
+                    "which has waited in vain"
                 )
             # A repetition of that scenario decides again.
             path.unlink(missing_ok=True)

@@ -217,6 +217,8 @@ class ScenarioOutcome:
         if failed and all(each.kind is ResultKind.RACE for each in failed):
             return  # The errors in the logs are those of all the other trials.
         summary.logged = logged_errors(logs, None)
+        if not failed and errors and (onset := errors[0].first) is not None:
+            summary.logged_with_error = logged_errors(logs, (0.0, onset + WINDOW_MARGIN))
         operations = self.oplog.history.operations
         for failure in [e for e in failed if e.kind is not ResultKind.UNEXPECTED_EXIT][:_EXPLAINED]:
             failure.log_lines = lines_near(failure, operations, logs, faults, self.phases.now())
@@ -257,6 +259,8 @@ class ScenarioOutcome:
         summary = self.recorder.summary
         down = {each.display_name for each in self.topology.nodes() if not each.running}
         looping = {e.data[NODE] for e in summary.expectations if e.kind is ResultKind.CRASH_LOOP}
+        if summary.verdict is ScenarioVerdict.INCONCLUSIVE and self.recorder.notes.explorations:
+            periods = ()  # Nodes exit in many trials, which need not be the undecided ones.
         exits = [
             each
             for each in self.exits.all

@@ -27,7 +27,7 @@ function packFaults(faults, length, width) {
   for (const fault of faults) {
     const end = fault.end === null ? length : fault.end;
     const letters = (fault.label.length * 6.3 + 14) * (length / width);
-    const reach = Math.max(end, fault.start + Math.min(letters, length * 0.5));
+    const reach = fault.start + letters <= end ? end : end + Math.min(letters, length * 0.5);
     let row = rows.findIndex((until) => until <= fault.start);
     if (row < 0) row = rows.push(0) - 1;
     rows[row] = reach;

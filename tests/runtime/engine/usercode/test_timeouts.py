@@ -69,6 +69,30 @@ def test_the_timeout_holds_on_sim_with_a_frozen_clock(
     assert "the scenario did not end within 0.3 s" in summary.because
 
 
+LOCATED = """import asyncio, threading
+def gives_up():
+    raise TimeoutError("timed out")
+def blocks():
+    threading.Event().wait()
+async def hangs():
+    await asyncio.Event().wait()
+"""
+
+
+@pytest.mark.parametrize(
+    ("backend", "function", "line"),
+    [("local", "gives_up", 3), ("local", "blocks", 5), ("local", "hangs", 7), ("sim", "hangs", 7)],
+)
+def test_a_timeout_in_a_function_has_its_file_and_line(
+    user_code: Any, backend: str, function: str, line: int
+) -> None:
+    limit = 60.0 if function == "gives_up" else 1.0
+    summary = user_code(
+        LOCATED, f'await s.python("own:{function}")', backend=backend, timeout=limit
+    )
+    assert f"(own.py:{line})" in summary.because
+
+
 PAUSE = "planc.pause(planc.all_of(store))"
 IN_BLOCK = f"async with s.over(0.1) as block:\n    block.at(0.0, {PAUSE})"
 

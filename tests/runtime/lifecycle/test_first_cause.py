@@ -1,0 +1,77 @@
+"""Each view of a result leads with the first thing that went wrong."""
+
+from __future__ import annotations
+
+import sys
+
+import pytest
+
+from planc_runtime.engine.summary.failure_message import headline
+from planc_runtime.report import in_short
+from planc_runtime.report.plain_text import describe
+from planc_runtime.results.failure_text import failure_text
+from planc_vocabulary.result_kinds import Routine
+
+from .conftest import Project
+
+NODE = """
+import asyncio
+
+async def main(node):
+    await asyncio.sleep(10)
+    raise RuntimeError("too old")
+"""
+SYSTEM = 'service db {; python "db:main"; }\ncluster store {; nodes 2 of db; }'
+FAILS, TIMES_OUT = "expect count(store) == 7", "wait until count(store) == 3 within"
+
+
+@pytest.mark.parametrize(
+    ("body", "first"),
+    [
+        (f"{FAILS}; {TIMES_OUT} 1s", FAILS),
+        (f"always n1.running; stop n1; wait 1s; {FAILS}; {TIMES_OUT} 1s", "always n1.running"),
+        (f"{FAILS}; always n1.running; wait 1s; stop n1; {TIMES_OUT} 1s", FAILS),
+        (f"{FAILS}; {TIMES_OUT} 20s", FAILS),
+        (f"wait 11s; {FAILS}; {TIMES_OUT} 1s", "n1 exited unexpectedly"),
+    ],
+)
+def test_each_view_names_the_first_failure(project: Project, body: str, first: str) -> None:
+    (project.root / "plans/db.py").write_text(NODE)
+    summary = project.run(SYSTEM, body)
+
+    assert "did not become true" in failure_text(summary)
+    assert first in in_short(summary)
+    assert first in headline(summary)
+    assert first in "".join(failure_text(summary).splitlines()[:2])
+
+
+def test_a_routine_remark_is_no_part_of_a_failure(project: Project) -> None:
+    (project.root / "plans/db.py").write_text(NODE)
+    summary = project.run(SYSTEM, FAILS)
+    summary.remarks += [Routine("it has a handler"), "it was not checked"]
+
+    assert "it was not checked" in describe(summary)
+    assert "it has a handler" not in describe(summary)
+
+
+USAGE = """
+import sys
+print("unknown flag", *(f"usage {number}" for number in range(100)), sep="\\n")
+sys.exit(2)
+"""
+
+
+@pytest.mark.process
+@pytest.mark.realtime
+@pytest.mark.parametrize("probe", ['ready log "listening" within 20s', ""])
+def test_a_failed_start_shows_its_command_and_both_ends_of_its_output(
+    project: Project, probe: str
+) -> None:
+    (project.root / "usage.py").write_text(USAGE)
+    command = f"{sys.executable} {{project}}/usage.py {{param.flags}} --password madeUp81"
+    service = f'service db {{; command "{command}"; param flags = "--peer a"; {probe}; }}'
+    text = failure_text(project.run(service, "wait until not db.running within 20s", "local"))
+
+    for part in ("usage.py '--peer a' --password ***", "unknown flag", "usage 99"):
+        assert part in text
+    assert "usage 50" not in text
