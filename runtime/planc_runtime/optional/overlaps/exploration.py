@@ -14,9 +14,10 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.optional.databases.contents import DatabaseError
 from planc_runtime.optional.overlaps.conclusion import TEXT, Conclusion
+from planc_runtime.optional.overlaps.earlier_watches import EarlierWatches
 from planc_runtime.optional.overlaps.further_stacks import FirstStack, serve
+from planc_runtime.optional.overlaps.job_finder import NeedsCloserLook
 from planc_runtime.optional.overlaps.missed_jobs import MissedJobs
-from planc_runtime.optional.overlaps.prompt_calls import PromptCalls
 from planc_runtime.optional.overlaps.runs import Runner
 from planc_runtime.optional.overlaps.search import Search
 from planc_runtime.optional.overlaps.trials import Subject, Trial
@@ -26,6 +27,16 @@ from planc_runtime.results.progress_messages import Phase
 
 
 async def explore(
+    config: ScenarioConfig, recorder: Recorder, block: ExploreTogether, search: Search
+) -> None:
+    try:
+        await _explore(config, recorder, block, search)
+    except NeedsCloserLook:
+        recorder.notes.needs_closer_look = True
+        raise
+
+
+async def _explore(
     config: ScenarioConfig, recorder: Recorder, block: ExploreTogether, search: Search
 ) -> None:
     session, now = search.runner.session, search.runner.observer.now
@@ -45,25 +56,23 @@ async def explore(
     session.job_finder.is_sought = seconds != 0
     # Only a scenario's first block is divided, because a further stack cannot wait for the next.
     pool = None if recorder.notes.explorations else config.options.stack_pool
+    watches = EarlierWatches(config, recorder, search, pool)
+    watches.apply()
     if config.options.stack > 1:
-        await _explore_on_further_stack(conclusion, pool)
+        await _explore_on_further_stack(conclusion, watches, pool)
         return
     first_stack = FirstStack(search, conclusion, pool)
-    prompt_calls = PromptCalls(config, len(recorder.notes.explorations))
-    if search.selection:
-        session.job_finder.unfollowed = prompt_calls.read() - set(search.selection)
     try:
         if seconds is None:
             await first_stack.invite()
         await session.run()
-        if session.job_finder.is_sought:
-            prompt_calls.write(session)
         if conclusion.record_broken_calls() and not block.is_whole_session:
             return
         # An invariant may need the result of any call.
         is_usable = not (session.refused and block.invariants)
         if is_usable:
             await _check_run_in_order(search.runner)
+        await watches.complete()
         if is_usable and seconds is None:
             await first_stack.run()
         elif is_usable and seconds:
@@ -83,12 +92,15 @@ async def explore(
         recorder.notes.explorations.append((began, now()))
 
 
-async def _explore_on_further_stack(conclusion: Conclusion, pool: StackPool | None) -> None:
+async def _explore_on_further_stack(
+    conclusion: Conclusion, watches: EarlierWatches, pool: StackPool | None
+) -> None:
     search, recorder = conclusion.search, conclusion.recorder
     began = search.runner.observer.now()
     await search.runner.session.run()
     if pool is not None:
         await _check_run_in_order(search.runner)
+        await watches.complete()
         await serve(search, conclusion, pool, conclusion.config.options.stack)
     await search.runner.session.finish()
     verdict = Verdict(Result.PASSED, "the first stack has the results")
@@ -102,13 +114,16 @@ async def _find_missed_jobs(search: Search, workers: WorkerStart, missed_jobs: M
     entries = session.entries.values()
     if not (uncalled := search.services.uncalled_by(entry.call for entry in entries)):
         return
-    await workers.wait_again(uncalled, entries)
     # A call that leaves all of its work to a missed job has been taken for a read.
     idle = [entry for entry in session.reads if entry.call.may_write or entry.is_link]
     writes = session.writes + idle
     if search.selection:
         writes = [entry for entry in writes if entry.call.name in search.selection]
-    await missed_jobs.find([e for e in writes if e not in search.tally.unrepeatable], uncalled)
+    writes = [entry for entry in writes if entry not in search.tally.unrepeatable]
+    if in_doubt := set[str]().union(*missed_jobs.in_doubt(writes, uncalled).values()):
+        nodes = {name for name in uncalled if search.services.cluster_of(name) in in_doubt}
+        await workers.wait_again(nodes, entries)
+        await missed_jobs.find(writes, uncalled)
 
 
 async def _check_run_in_order(runner: Runner) -> None:

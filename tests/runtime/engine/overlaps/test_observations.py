@@ -142,7 +142,7 @@ def test_the_search_after_a_failed_restore_gets_all_its_further_trials(monkeypat
 
 def test_an_interrupt_keeps_the_findings_so_far(monkeypatch):
     monkeypatch.setattr(exploration, "Conclusion", conclusion := Mock())
-    monkeypatch.setattr(exploration, "PromptCalls", Mock())
+    monkeypatch.setattr(exploration, "EarlierWatches", Mock())
     search = new_search()
     search.services = Mock(workers=set())
     search.runner.session.run = AsyncMock(side_effect=asyncio.CancelledError)
