@@ -1,7 +1,7 @@
 """Reading and restoring one database, with transfers and writes only for the rows that changed.
 
-A read narrows down in three steps: a stamp for each table, the handles of the rows of each table
-with a new stamp, and the records of the new handles.
+A read narrows down in four steps: whether anything has been committed, a stamp for each table, the
+handles of the rows of each table with a new stamp, and the records of the new handles.
 """
 
 from __future__ import annotations
@@ -56,6 +56,8 @@ class Database(ABC):
         self._connection: Any = None
         self._doubt: str | None = "it has not answered"
         self._version: object = None
+        self._mark: object = None
+        """The commit mark just before the last read on this connection."""
         self._scans: dict[Table, _Scan] = {}
         self._positions: dict[Table, dict[Record, int]] = {}
 
@@ -75,6 +77,10 @@ class Database(ABC):
 
         After an error, closing the connection rolls it back.
         """
+
+    def _commit_mark(self) -> object:
+        """Return a value that stays the same only while nothing is committed, or else None."""
+        return None
 
     @abstractmethod
     def _catalog(self) -> Iterable[Table]: ...
@@ -190,6 +196,7 @@ class Database(ABC):
 
     def close(self) -> None:
         connection, self._connection, self._version = self._connection, None, None
+        self._mark = None
         if connection is not None:
             with suppress(*self.errors):
                 connection.close()
@@ -209,8 +216,15 @@ class Database(ABC):
         raise DatabaseError(f"cannot {verb} {self}: {reason}")
 
     def _read(self) -> dict[Table, bytes]:
-        with self._transaction(writes=False) as version:
-            return self._scan(version)
+        mark = self._commit_mark()
+        if mark is None or mark != self._mark:
+            with self._transaction(writes=False) as version:
+                self._scan(version)
+            self._mark = mark
+        return self._states()
+
+    def _states(self) -> dict[Table, bytes]:
+        return {table: each.state for table, each in self._scans.items()}
 
     def _restore(self, states: Mapping[Table, bytes]) -> None:
         def verify() -> None:
@@ -224,7 +238,8 @@ class Database(ABC):
                 self._write(changes, verify)
 
     def _changes(self, states: Mapping[Table, bytes], version: object) -> list[Change]:
-        present, records, found = self._scan(version), self._pool.records, []
+        self._scan(version)
+        present, records, found = self._states(), self._pool.records, []
         if gone := [each for each, state in states.items() if state and each not in present]:
             raise DatabaseError(f"the table {gone[0].name} was altered or dropped")
         for table in (each for each, state in present.items() if state != states.get(each, b"")):
@@ -238,16 +253,14 @@ class Database(ABC):
             found.append(Change(table, removed, [records[each] for each in missing.elements()]))
         return found
 
-    def _scan(self, version: object) -> dict[Table, bytes]:
+    def _scan(self, version: object) -> None:
         if version != self._version:
             self._select_tables()
             self._version = version
-        if not (tables := list(self._scans)):
-            return {}
-        for table, stamp in zip(tables, self._stamps(tables), strict=True):
-            if stamp != self._scans[table].stamp:
+        stamps = self._stamps(list(self._scans)) if self._scans else ()
+        for (table, scan), stamp in zip(self._scans.items(), stamps, strict=True):
+            if stamp != scan.stamp:
                 self._scan_table(table, stamp)
-        return {table: each.state for table, each in self._scans.items()}
 
     def _select_tables(self) -> None:
         tables = list(self._catalog())

@@ -1,0 +1,52 @@
+"""A read asks for no table while nothing has been committed."""
+
+from contextlib import nullcontext
+from unittest.mock import Mock
+
+from planc_runtime.optional.databases.database import Database
+from planc_runtime.optional.databases.tables import RowPool, Table, unpacked
+
+TABLE = Table("", "jars", (), ())
+
+
+class Jars(Database):
+    errors = ()
+
+    def __init__(self):
+        super().__init__(Mock(), "shop", RowPool(), Mock())
+        self.rows, self.scans, self.after_scan = ["a"], 0, []
+
+    def _commit_mark(self):
+        return len(self.rows)
+
+    def _transaction(self, *, writes):
+        return nullcontext("version")
+
+    def _stamps(self, tables):
+        self.scans += 1
+        return [len(self.rows)]
+
+    def _handles(self, table):
+        seen, self.rows, self.after_scan = self.rows, self.rows + self.after_scan, []
+        return seen
+
+    _connect = _ownership_doubt = _row = _write = Mock()
+    _catalog, _size = Mock(return_value=[TABLE]), Mock(return_value=(1, 1))
+
+    def count(self):
+        return len(unpacked(self.read()[TABLE]))
+
+
+def test_only_a_commit_or_a_new_connection_causes_a_scan():
+    jars = Jars()
+    assert (jars.count(), jars.count(), jars.scans) == (1, 1, 1)
+    jars.rows.append("b")
+    assert (jars.count(), jars.count(), jars.scans) == (2, 2, 2)
+    jars.close()
+    assert (jars.count(), jars.scans) == (2, 3)
+
+
+def test_a_commit_during_a_read_shows_in_the_next():
+    jars = Jars()
+    jars.after_scan = ["b"]
+    assert (jars.count(), jars.count()) == (1, 2)
