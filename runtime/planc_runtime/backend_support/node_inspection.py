@@ -149,12 +149,12 @@ def foreign_path(node: InspectedNode, path: str, own: Sequence[str]) -> str | No
         layers, folders = ["/"], [_resolved(node, each) for each in (*own, *node.volumes)]
     if node.pid and not mounts:
         return path
-    pending, seen = [_resolved(node, path)], set()
+    pending, seen, points = [_resolved(node, path)], set(), [*mounts, *layers, *folders]
     while pending:
         if (each := pending.pop()) in seen:
             continue
         seen.add(each)
-        point = _innermost(each, [*mounts, *layers, *folders])
+        point = _innermost(each, points)
         if (file := _outside(node, each)) is None or point not in (*layers, *folders):
             return each
         with suppress(FileNotFoundError):
@@ -300,7 +300,10 @@ def _is_system(path: str) -> bool:
 
 
 def _innermost(path: str, folders: Collection[str]) -> str | None:
-    around = (each for each in folders if f"{path}/".startswith(each.rstrip("/") + "/"))
+    # The first test is the quick one, and this runs for each file of a database.
+    inside = f"{path}/"
+    near = filter(inside.startswith, folders)
+    around = (each for each in near if inside.startswith(each.rstrip("/") + "/"))
     return max(around, key=len, default=None)
 
 

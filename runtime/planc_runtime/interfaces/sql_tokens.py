@@ -33,6 +33,7 @@ _STRING = r"'(?:[^']++|'')*+'?"
 _ESCAPED_STRING = r"'(?:[^'\\]++|\\.|'')*+'?"
 _DOLLAR_STRING = r"(?<![\w$])(?P<tag>\$(?:[^\W\d]\w*+)?\$).*?(?:(?P=tag)|\Z)"
 _BLOCK_COMMENT = r"/\*.*?(?:\*/|\Z)"
+_KINDS = {each.value: each for each in TokenKind}
 _COMMENT_BORDER = re.compile(r"/\*|\*/")
 
 
@@ -68,7 +69,7 @@ def tokens(sql: str, dialect: Dialect) -> Iterator[Token]:
         if found.start() > end:
             yield Token(TokenKind.CODE, sql[end : found.start()])
         end = _end_of_nested_comment(sql, found.end()) if found[0] == "/*" else found.end()
-        yield Token(TokenKind(found.lastgroup), sql[found.start() : end])
+        yield Token(_KINDS[found.lastgroup or ""], sql[found.start() : end])
     if end < len(sql):
         yield Token(TokenKind.CODE, sql[end:])
 
@@ -77,9 +78,12 @@ def statements(sql: str, dialect: Dialect) -> list[list[Token]]:
     """Split a text at its semicolons. Statements with only spaces and comments are left out."""
     found: list[list[Token]] = [[]]
     for token in tokens(sql, dialect):
-        first, *others = token.text.split(";") if token.kind is TokenKind.CODE else [token.text]
-        found[-1].append(Token(token.kind, first))
-        found += [[Token(TokenKind.CODE, each)] for each in others]
+        if ";" in token.text and token.kind is TokenKind.CODE:
+            first, *others = (Token(token.kind, each) for each in token.text.split(";"))
+            found[-1].append(first)
+            found += ([each] for each in others)
+        else:
+            found[-1].append(token)
     return [each for each in found if any(map(_has_content, each))]
 
 

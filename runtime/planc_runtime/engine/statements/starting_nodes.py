@@ -16,6 +16,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.stopwatch import spends
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFault, ActiveFaults
@@ -25,6 +26,7 @@ from planc_runtime.plan.expr import Probe
 from planc_runtime.plan.nodeset import NodeView
 from planc_runtime.plan.requests import Python
 from planc_runtime.plan.status_reads import named_nodes, parts_of, status_reads
+from planc_runtime.results.progress_messages import Phase
 
 
 class _Use(NamedTuple):
@@ -83,6 +85,7 @@ class StartingNodes:
                 raise StepFailed(error.message, help=error.help)
             self.recorder.remark(f"{error.message}; the next line ran all the same")
 
+    @spends(Phase.START)
     async def _wait_ready(self, node: ClusterNode) -> None:
         faults = tuple(each.record.end is not None for each in self.faults.all)
         missed = self._missed.get(node)

@@ -54,11 +54,13 @@ class SqlConnection:
         """Return the statements whose answers begin with a call. Raises OSError."""
         _, buffer, size, *_ = call.arguments
         with require_socket(call) as duplicate:
-            read, written = _positions(duplicate)
+            read, unread, written = _positions(duplicate, is_read=is_read)
             self._catch_up(read, caller)
             if is_read and not self.obstacle:
                 self._buffer, self._buffered = buffer, range(read, read + size)
-                self._receive(_peek(duplicate, size)[self._received - read :])
+                # Without data, a peek would consume the connection's error, which comes only once.
+                if length := min(size, unread):
+                    self._receive(duplicate.recv(length, _PEEK)[self._received - read :])
         repeated = max(0, self._sent - written)
         if is_read or self._session is None or repeated >= size:
             return []
@@ -122,22 +124,20 @@ def _serves_other_host(unix: socket.socket, call: Call) -> bool:
     return False
 
 
-def _peek(connection: socket.socket, size: int) -> bytes:
-    # Without data, a peek would consume the connection's error, which is reported only once.
-    size = min(size, _queued(connection, termios.FIONREAD))
-    return connection.recv(size, _PEEK) if size else b""
-
-
-def _positions(connection: socket.socket) -> tuple[int, int]:
-    """Return how many bytes the program has read and written."""
+def _positions(connection: socket.socket, *, is_read: bool) -> tuple[int, int, int]:
+    """Return how many bytes the program has read, can read, and has written before a write."""
     while True:
         info = _info(connection)
         unread = _queued(connection, termios.FIONREAD)
-        unacknowledged = _queued(connection, termios.TIOCOUTQ)
+        unacknowledged = 0 if is_read else _queued(connection, termios.TIOCOUTQ)
         if _info(connection) == info:
             state, acknowledged, received = info
             # The peer's FIN counts as a byte.
-            return received - unread - (state != _ESTABLISHED), acknowledged + unacknowledged
+            return (
+                received - unread - (state != _ESTABLISHED),
+                unread,
+                acknowledged + unacknowledged,
+            )
 
 
 def _info(connection: socket.socket) -> tuple[int, ...]:
