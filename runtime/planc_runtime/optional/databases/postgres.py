@@ -124,6 +124,11 @@ class PostgresDatabase(ServerDatabase):
         yield self._fetch(*steps, _VERSION)
         self._fetch("commit")
 
+    def _commit_mark(self) -> object:
+        # Each commit changes the snapshot, except on a standby or behind a proxy of many servers.
+        query = "select txid_current_snapshot()::text where not pg_is_in_recovery()"
+        return None if self._doubt else self._fetch(query) or None
+
     def _catalog(self) -> Iterable[Table]:
         self._sources, self._writable = {}, []
         for schema, name, has_parts, cells, key, omission, is_writable in self._fetch(_CATALOG):
