@@ -41,10 +41,8 @@ _EVICTION_TIME, _COMMIT_DELAY = 0.15, 0.6
 class CacheFill:
     """A `Subject`. Only the plan can say whether a stale entry may stay until it expires."""
 
-    def __init__(
-        self, runner: Runner, read: Entry, write: Entry, services: Services | None = None
-    ) -> None:
-        self._cache = services and CacheEntries(runner, services)
+    def __init__(self, runner: Runner, read: Entry, write: Entry, services: Services) -> None:
+        self._cache = CacheEntries(runner, services)
         self._runner, self._read, self._write = runner, read, Write(write)
         self._start = Start(max(write.works_at, read.earliest), write.needs_fresh_records)
         self._views: list[View] = []
@@ -62,7 +60,7 @@ class CacheFill:
         for pause in (0.0, CLOCK_STEP):
             await asyncio.sleep(pause)
             run = await runner.alone(self._start, self._write)
-            if self._cache and runner.session.has_incidents:
+            if runner.session.has_incidents:
                 await self._cache.learn(run.stage, [self._read])
             self._views += [await self._view(run.stage) for _ in range(2)]
         return runner.has_worked(run)
@@ -112,9 +110,7 @@ class CacheFill:
         runner, now = self._runner, self._runner.observer.now
         end = now() + LONGEST_REPAIR * (runner.is_patient and runner.session.has_incidents)
         while not self._read.expires and now() < end:
-            expires = self._cache and await self._cache.expires_within(
-                run.stage, self._read, end - now()
-            )
+            expires = await self._cache.expires_within(run.stage, self._read, end - now())
             if expires is not None:
                 self._read.expires = expires
                 break

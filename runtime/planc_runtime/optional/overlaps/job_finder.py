@@ -251,7 +251,8 @@ class JobFinder:
         if (earlier := self.earlier_watch()) is None:
             return None
         periodic, other = earlier
-        tables = tables_at(other).union(*(each.at_response.tables for each in self._first_runs))
+        changes = (e for run in self._first_runs.values() for e in run.recording.changes)
+        tables = tables_at([*other, *(each.part for each in changes if not each.is_late)])
         is_apart = tables.isdisjoint(tables_at(periodic.places))
         return earlier if is_apart and self._late_parts(periodic).issubset(other) else None
 
