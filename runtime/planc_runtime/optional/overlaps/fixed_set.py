@@ -6,9 +6,11 @@ that has run them. Each stage therefore waits for the one before.
 
 from __future__ import annotations
 
+import sys
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 from itertools import count
 
 from planc_runtime.optional.overlaps.changes import parts_of
@@ -76,6 +78,8 @@ class FixedSet:
         self._search, self._division = search, division
         self._earlier_alarms = list(search.alarms)
         self._numbers = count()
+        self._last_numbers = count(sys.maxsize)
+        """The last batches are known before those that precede them."""
         self._further_trials = _FURTHER_TRIALS
 
     @property
@@ -86,6 +90,7 @@ class FixedSet:
 
     async def run_sure_trials(self) -> None:
         """A subject with only further trials gets an empty batch, whose result offers them."""
+        self._division.announce_last(self._last)
         await self._run(self._groups_with([*_SURE, Round.FURTHER]), _SURE)
 
     async def run_the_rest(self) -> None:
@@ -95,7 +100,7 @@ class FixedSet:
         unlost = [at for at, each in limits if not search.loses_own_updates(each, self.alarms)]
         await self._run(unlost, _SURE)
         await self._run_further_trials()
-        await self._division.run(self._late_batches())
+        await self._division.run(self._last)
 
     async def _run(self, groups: Iterable[int], rounds: tuple[Round, ...]) -> None:
         await self._division.run([Batch(next(self._numbers), each, rounds) for each in groups])
@@ -110,17 +115,18 @@ class FixedSet:
             [Batch(next(self._numbers), group, rounds, most) for group, most in chosen.items()]
         )
 
-    def _late_batches(self) -> list[Batch]:
+    @cached_property
+    def _last(self) -> list[Batch]:
         batches = self._single_trials(Round.INCIDENTS)
         for group in self._groups_with([Round.CRASHES]):
-            batches.append(Batch(next(self._numbers), group, (Round.CRASHES,)))
+            batches.append(Batch(next(self._last_numbers), group, (Round.CRASHES,)))
         return batches + self._single_trials(Round.RESTARTS)
 
     def _single_trials(self, wanted: Round) -> list[Batch]:
         """An incident mostly waits, so each goes to whichever stack is free."""
         planned = self._search.planned
         return [
-            Batch(next(self._numbers), group, (wanted,), turn=turn)
+            Batch(next(self._last_numbers), group, (wanted,), turn=turn)
             for group in self._groups_with([wanted])
             for turn in sorted({each.turn for each in planned[group] if each.round is wanted})
         ]

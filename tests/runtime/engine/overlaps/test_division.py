@@ -85,7 +85,7 @@ def explore(seed, lives):
 
 
 @pytest.mark.parametrize("seed", range(3))
-@pytest.mark.parametrize("lives", [[1000], [1000] * 3, [0], [2, 1000], [9]])
+@pytest.mark.parametrize("lives", [[1000], [1000] * 3, [1000] * 14, [0], [2, 1000], [9]])
 def test_the_trials_and_the_alarms_are_those_of_one_stack(seed, lives, monkeypatch):
     monkeypatch.setattr(
         Search, "_without_periodic_writes", AsyncMock(side_effect=lambda _, alarms: alarms)
@@ -120,9 +120,11 @@ def test_only_data_that_planc_has_created_gets_further_stacks(databases, is_invi
     runner = Mock(**{"observer.databases": SimpleNamespace(**databases)})
 
     async def invite(pool):
-        with closing(FirstStack(Search(runner, None, (), None, None), Mock(), pool)) as first:
+        with closing(
+            FirstStack(Search(runner, None, (), Mock(steps=()), Mock(faults=())), Mock(), pool)
+        ) as first:
             await first.invite()
-            return pool.is_wanted
+            return pool.wanted > 1
 
     with TemporaryDirectory() as folder:  # A socket needs a short path.
         assert asyncio.run(invite(StackPool(Path(folder)))) == is_invited
