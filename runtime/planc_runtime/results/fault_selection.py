@@ -55,7 +55,7 @@ def suspects(witness: Witness, faults: Faults) -> list[FaultSummary]:
     likely = [each for each in between if each.start <= until] or between
     answered = witness.answered or witness.sent
     chosen = [
-        *overlapping(likely, witness.sent, answered)[-2:],
+        *[each for each in likely if each.start <= answered][-2:],
         *[each for each in likely if each.start > answered][:1],
         # A pause or a partition only lets work pile up. What loses it is the crash that follows.
         *[each for each in [max(likely, key=_harm)] if _harm(each)],

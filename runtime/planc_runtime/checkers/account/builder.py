@@ -87,7 +87,7 @@ def _of_invalid_read(
     if any(each.index == against and not precedes(each, miss.read) for each in history):
         return None  # It has returned a write that failed, or that had not begun.
     named = (each for each in miss.writes if each.index == against)
-    write = next(named, None) or max(miss.writes, key=invocation)
+    write = next(named, None) or _at_edge(miss)
     return _account(miss.data, write, miss.read, witness_of(write, miss.writes))
 
 
@@ -109,17 +109,30 @@ def _of_lasting_loss(keys: Sequence[ExpectedData], proof: Collection[int | None]
     # Each of a register's writes is lost with the last one, which is the nearest to the loss.
     lost = {id(write): (write, miss) for miss in misses for write in _distinct(miss)}
     onsets = [_onset(each) for each in by_key.values()]
-    if seen_early := [each for each in onsets if each.read.f != "final_read"]:
-        first = min(seen_early, key=lambda each: completion(each.read))
-        write = max(first.writes, key=invocation)
-        harmed = (each for each, _ in lost.values())
-        return _account(first.data, write, first.read, witness_of(write, harmed))
-    # All final reads see the same state, so their order says nothing about the order of the losses.
     intact = (w for data in keys for w in _read_back_finally(data) if id(w) not in lost)
     seen = min(each.read.invoked for each in onsets)
-    write, witness = at_edge_of_loss([each for each, _ in lost.values()], intact, seen, pending=0)
-    data = lost[id(write)][1].data
-    return _account(data, write, _first_wrong(data, write, by_key[id(data)]), witness)
+    harmed = [each for each, _ in lost.values()]
+    edge, witness = at_edge_of_loss(harmed, intact, seen, pending=0)
+    if seen_early := [each for each in onsets if each.read.f != "final_read"]:
+        first = min(seen_early, key=lambda each: completion(each.read))
+        write = _at_edge(first)
+        # A node may have stopped taking writes well before the first one that a client missed.
+        witness = replace(witness_of(write, harmed), since=min(edge.invoked, write.invoked))
+        return _account(first.data, write, first.read, witness)
+    # All final reads see the same state, so their order says nothing about the order of the losses.
+    data = lost[id(edge)][1].data
+    return _account(data, edge, _first_wrong(data, edge, by_key[id(data)]), witness)
+
+
+def _at_edge(miss: _Miss) -> Operation:
+    """Return the first missed write, or the last one if all earlier data is gone too."""
+    first = min(miss.writes, key=invocation)
+    return first if _held_before(miss.data, miss.read, first) else max(miss.writes, key=invocation)
+
+
+def _held_before(data: ExpectedData, read: Operation, write: Operation) -> list[float]:
+    """Return the start times of the earlier writes that a read still returns."""
+    return [e.invoked for e in data.changes if e.invoked < write.invoked and data.shows(read, e)]
 
 
 def _distinct(miss: _Miss) -> Sequence[Operation]:
@@ -157,8 +170,7 @@ def _first_wrong(data: ExpectedData, write: Operation, misses: Sequence[_Miss]) 
 def _account(data: ExpectedData, write: Operation, wrong: Operation, witness: Witness) -> Witness:
     right = _last_right(data, write, wrong)
     # A node that still returns an old value was up to date at least until that was written.
-    held = [each.invoked for each in data.changes if data.value(wrong) and data.shows(wrong, each)]
-    known = [each for each in held if each < write.invoked]
+    known = _held_before(data, wrong, write)
     if right is not None:
         known.append(right.invoked)
     first = "" if wrong.f == "final_read" else ", the first wrong answer"
@@ -168,7 +180,7 @@ def _account(data: ExpectedData, write: Operation, wrong: Operation, witness: Wi
         call=request_text(write),
         found=[data.describe(wrong, write) + first],
         last_right=Answer(data.describe(right, write), right.invoked) if right else None,
-        since=max(known, default=None),
+        since=max(known, default=witness.since),
         until=witness.until if is_bounded else wrong.completed,
         read_at=wrong.invoked,
         is_loss=True,
