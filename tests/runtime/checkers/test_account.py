@@ -159,6 +159,20 @@ def test_a_write_that_was_read_before_its_response_must_not_vanish() -> None:
     assert rows["finally"].startswith("stale on n3, while n1 has it")
 
 
+def test_reads_may_decide_which_of_two_overlapping_writes_is_missed() -> None:
+    rows = account(
+        "linearizable",
+        op(0, "write", "x", 1, at=(1, 5), node="n1"),
+        at(2, "read", "x", value=1),
+        at(3, "write", "x", 2),
+        at(15, "read", "x", on="n3", value=1),
+        at(16, "read", "x", value=2),
+    )
+
+    assert "wrote x = 2" in rows["request"]
+    assert rows["finally"].startswith("stale on n3, while n1 has it")
+
+
 @pytest.mark.parametrize(
     ("start", "words"), [(1, "the symptom needs no fault"), (12, "the symptom may need no fault")]
 )

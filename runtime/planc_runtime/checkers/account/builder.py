@@ -78,25 +78,31 @@ def _of_invalid_read(
     keys: Sequence[ExpectedData], culprits: set[int], against: int | None, history: History
 ) -> Witness | None:
     """The checker has already chosen the earliest wrong answer."""
-    miss = next(_misses(keys, culprits), None)
-    if miss is None:
-        _require_what_was_read(keys, against)
-        miss = next(_misses(keys, culprits), None)
+    others = [each for each in history if each.index == against]
+    wrong = [each for each in history if each.index in culprits]
+    if others and wrong and not precedes(others[0], wrong[0]):
+        return None  # It has returned a write that failed, or that had not begun.
+    miss = next(_misses(keys, culprits), None) or _proven_miss(keys, culprits, against)
     if miss is None:
         return None
-    if any(each.index == against and not precedes(each, miss.read) for each in history):
-        return None  # It has returned a write that failed, or that had not begun.
     named = (each for each in miss.writes if each.index == against)
     write = next(named, None) or _at_edge(miss)
     return _account(miss.data, write, miss.read, witness_of(write, miss.writes))
 
 
-def _require_what_was_read(keys: Sequence[ExpectedData], index: int | None) -> None:
-    """A write that one read has returned must not vanish, even before it is acknowledged."""
+def _proven_miss(
+    keys: Sequence[ExpectedData], culprits: set[int], against: int | None
+) -> _Miss | None:
+    """Return the write that the checker names, or that the read which it names has returned."""
     for data in keys:
-        for read in (each for each in data.reads if each.index == index):
-            for write in [each for each in data.attempts if data.shows(read, each)]:
-                data.require(write, completion(read))
+        witnesses = [each for each in data.reads if each.index == against]
+        for wrong in (each for each in data.reads if each.index in culprits):
+            for write in reversed(data.attempts):
+                is_named = write.index == against or any(data.shows(e, write) for e in witnesses)
+                if is_named and not data.shows(wrong, write):
+                    data.require(write, wrong)
+                    return _Miss(data, wrong, [write]) if data.lacks(wrong, write) else None
+    return None
 
 
 def _of_lasting_loss(keys: Sequence[ExpectedData], proof: Collection[int | None]) -> Witness | None:

@@ -13,7 +13,7 @@ from planc_runtime.checkers.durability_coverage_check import stored
 from planc_runtime.checkers.key_histories import KeyHistory, contents, holds
 from planc_runtime.checkers.linearizable.container_models import number
 from planc_runtime.checkers.operation_formatting import describe, describe_missing, value_text
-from planc_runtime.checkers.realtime_order import Moment, completion, invocation, precedes
+from planc_runtime.checkers.realtime_order import completion, invocation, precedes
 from planc_runtime.history import Operation, Outcome
 from planc_vocabulary.phrases import plural
 
@@ -28,8 +28,11 @@ class ExpectedData(Protocol):
     reads: list[Operation]
     """The successful reads, in the order of their responses."""
 
-    def require(self, write: Operation, since: Moment) -> None:
-        """Expect a write in all later reads, because one has returned it before its response."""
+    def require(self, write: Operation, wrong: Operation) -> None:
+        """Accept a checker's proof that a read lacks a write, which their times do not show.
+
+        Other reads may have returned the write before its response, or have shown its order.
+        """
 
     def shows(self, read: Operation, write: Operation) -> bool:
         """Return whether a read proves that its node had a write."""
@@ -62,15 +65,16 @@ class _Data:
         self.changes = [each for each in changes if each.outcome is Outcome.OK]
         self.attempts = changes
         self.reads = sorted(key.answered, key=completion)
-        self._required: dict[int, Moment] = {}
+        self._refuted: dict[int, Operation] = {}
 
-    def require(self, write: Operation, since: Moment) -> None:
-        self._required[id(write)] = min(since, completion(write))
+    def require(self, write: Operation, wrong: Operation) -> None:
+        self._refuted[id(write)] = wrong
         if write.outcome is not Outcome.OK:
             self.changes.append(write)
 
     def _is_due(self, write: Operation, read: Operation) -> bool:
-        return self._required.get(id(write), completion(write)) < invocation(read)
+        wrong = self._refuted.get(id(write))
+        return precedes(write, read) or (wrong is not None and wrong.invoked <= read.invoked)
 
     def describe(self, read: Operation, write: Operation) -> str:
         return describe(read)
@@ -91,10 +95,12 @@ class _Register(_Data):
         return canonical(read.value) in stored(write) and not precedes(read, write)
 
     def lacks(self, read: Operation, write: Operation) -> bool:
-        writers = self._writers.get(canonical(read.value), ())
-        return self._is_due(write, read) and all(
-            precedes(each, write) or precedes(read, each) for each in writers
-        )
+        if not self._is_due(write, read):
+            return False
+        value, wrong = canonical(read.value), self._refuted.get(id(write))
+        if wrong is not None and canonical(wrong.value) == value:
+            return True
+        return all(precedes(e, write) or precedes(read, e) for e in self._writers.get(value, ()))
 
 
 class _Collection(_Data):

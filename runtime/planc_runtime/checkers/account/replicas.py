@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from math import inf, nextafter
 
 from planc_runtime.checkers.account.builder import data_of_keys, request_text
 from planc_runtime.checkers.account.expected_data import ExpectedData
@@ -29,8 +28,10 @@ def replicas_of(
     data: ExpectedData, write: Operation, since: float, nodes: Sequence[str]
 ) -> list[Replica]:
     """Judge each node by its answers from the first wrong one on, which began at `since`."""
-    data.require(write, (nextafter(since, -inf), 0))
     reads = [each for each in data.reads if each.invoked >= since]
+    first = [each for each in reads if each.invoked == since and not data.shows(each, write)]
+    if first and not any(data.lacks(each, write) for each in first):
+        data.require(write, first[0])
     wrong_until = max((each.invoked for each in reads if data.lacks(each, write)), default=since)
     replicas = []
     for node in nodes:
