@@ -84,7 +84,7 @@ class CacheEntries:
                 for monitor in monitors:
                     await monitor.ask("MONITOR")
                 await self.runner.sender.send(stage.call_of(read))
-                keys = {}
+                keys: dict[_Key, _Use] = {}
                 for node, monitor in zip(servers, monitors, strict=True):
                     keys |= await _monitored_keys(node, monitor)
                 return keys
