@@ -145,6 +145,14 @@ async def await_jobs(
         if new & (wanted - commits):
             last = observer.now()
         commits += new
+        if new and _may_be_batch(jobs, wanted - commits) and wanted.keys() <= commits.keys():
+            _, effect = await read()
+            # The rows of a second commit may be visible before it is reported.
+            await asyncio.sleep(_GRACE)
+            commits += ledger.kinds_of(reader.new_in(observer.statements))
+            parts = parts_of(place for each in jobs for place in each.places)
+            if _may_be_batch(jobs, wanted - commits) and not missing_changes(jobs, parts, effect):
+                wanted &= commits
         if wanted - commits:
             await asyncio.sleep(STEP)
             continue
@@ -162,6 +170,15 @@ async def await_jobs(
     await observer.await_commits()
     commits += ledger.kinds_of(reader.new_in(observer.statements))
     return Progress(*await read(), commits, last - began)
+
+
+def _may_be_batch(jobs: Sequence[ExpectedCommits], absent: Counter[Kind]) -> bool:
+    """One statement may add the rows of several jobs, so that no second one is going to come."""
+    return len(jobs) > 1 and any(
+        part.aspect is Aspect.ADDED and kinds <= absent.keys()
+        for each in jobs
+        for part, kinds in each.kinds.items()
+    )
 
 
 def missing_changes(

@@ -9,6 +9,7 @@ import asyncio
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import ExitStack, closing, suppress
+from dataclasses import replace
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.interfaces.client_hosts import ControlsClientHosts, Packet
@@ -69,6 +70,7 @@ async def _used_by(runner: Runner, incidents: Incidents, write: Entry) -> set[st
             captures[node] = stack.enter_context(closing(capture))
         run = await runner.then(begun, Write(write))
         await asyncio.sleep(_AFTER_ANSWER)
+        run = replace(run, statements=tuple(runner.observer.statements))
         packets: dict[ClusterNode, list[Packet]] = {node: [] for node in nodes}
         for node, capture in captures.items():
             new, has_lost_some = capture.read()

@@ -59,6 +59,23 @@ def test_a_run_ends_when_the_expected_commits_have_come(service, job, delay, vis
     assert service.reads == 1 or visibility != SERVER
 
 
+@pytest.mark.parametrize("is_batch", [True, False])
+def test_one_statement_may_do_the_jobs_of_two_writes(service, is_batch):
+    def first_job(_):
+        service.tables["events"] += [{"id": 1, "item": "tea"}] * is_batch
+        job(service)
+
+    job = insert("events", item="tea")
+    write = Write(asyncio.run(service.with_job_found(job, delay=0.02)))
+    stage, began = asyncio.run(service.order(first_job, 0.1)), service.time
+    service.take_order(None if is_batch else job, 1.0)
+
+    run = asyncio.run(runner_of(service).conclude(stage, [write] * 2, [reply(200)] * 2))
+
+    assert len(run.change.added["events"]) == 2
+    assert (service.time - began < 0.5) == is_batch
+
+
 @pytest.mark.parametrize("visibility", VISIBILITIES)
 def test_a_poll_is_not_taken_for_the_job_that_has_its_sql(service, visibility):
     def poll(_):
