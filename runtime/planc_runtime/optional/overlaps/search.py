@@ -74,7 +74,7 @@ class Search:
         needless = await needless_incidents(self.runner, self.incidents, self.subjects)
         for subject, trials in needless.items():
             self._list(subject, trials, trial_list.NOT_NEEDED)
-            subject.pending = [each for each in subject.pending if each not in trials]
+            subject.pending[:] = [each for each in subject.pending if each not in trials]
         self.planned = [[trial.rank for trial in each.pending] for each in self.subjects]
 
     async def at_limit(self, entry: Entry) -> list[Subject]:
