@@ -46,7 +46,7 @@ def user_code_location(error: BaseException) -> str | None:
 def location_in_thread(ident: int) -> str | None:
     """Return `file:line` of the user code that a thread is executing."""
     frame = sys._current_frames().get(ident)
-    return frame and _innermost(list(traceback.walk_stack(frame))[::-1])
+    return None if frame is None else _innermost(list(traceback.walk_stack(frame))[::-1])
 
 
 def _innermost(frames: list[tuple[FrameType, int]]) -> str | None:

@@ -206,9 +206,9 @@ def _frozen(value: Any) -> Hashable:
 def _suffix_at(text: str, at: int) -> str:
     """Drop the common prefix of two strings. The end of a message often contains the cause."""
     # The rest of a secret could no longer be recognized after the cut.
-    text = SECRETS.redactor().data(text)
+    masked: str = SECRETS.redactor().data(text)
     start = max(0, at - _CONTEXT_CHARS)
-    return ("…" if start else "") + text[start:]
+    return ("…" if start else "") + masked[start:]
 
 
 def _brief(text: str) -> str:

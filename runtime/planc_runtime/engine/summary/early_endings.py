@@ -90,7 +90,7 @@ def record_error(
         return
     location = _body_location(error, declaration)
     is_timeout = isinstance(error, PlancError) and error.is_timeout
-    notes.ending_error = EndingError(location and location.line, is_timeout)
+    notes.ending_error = EndingError(location.line if location else None, is_timeout)
     ending, because = _record(summary, error, location, declaration)
     if has_passed and ending is Ending.INTERRUPTED:
         # An interrupt that comes after the checks has not cut the run short.

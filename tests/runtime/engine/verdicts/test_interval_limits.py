@@ -33,8 +33,7 @@ def test_a_limit_is_broken_where_a_whole_interval_is_beyond_it(
 ) -> None:
     bounds = {node: BOUNDS[node] for node in each if node in BOUNDS}
     found = Measurement(max(each.values()), "bytes", 20, each=each, bounds=bounds)
-    verdict = _verdict(
-        WANTED, found, f"< {limit}", lambda of: decide(of, "<", Bounds(limit, limit))
-    )
+    bound = Measurement(limit, "", 1)
+    verdict = _verdict(WANTED, found, "<", bound, lambda of: decide(of, "<", bound.interval))
     assert verdict.result.value == result
     assert expected in verdict.measured
