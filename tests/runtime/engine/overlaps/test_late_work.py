@@ -109,7 +109,7 @@ def test_the_ping_of_a_pool_is_no_sign(service):
     assert not Block(service, lambda _: service.log("SELECT 1"), 1.0).has_sign_of_job()
 
 
-def test_a_write_that_cannot_be_repeated_proves_nothing(service):
+def test_a_write_that_cannot_be_repeated_needs_its_own_window(service):
     block = Block(service)
     block.is_refused = True
 
