@@ -12,7 +12,7 @@ def test_one_job_at_a_time_is_no_lost_update(tmp_path):
     summary = explore(tmp_path, ["export_it()", "recount()"], mode="locked")
 
     assert (summary.verdict, findings(summary)) == ("passed", [])
-    (remark,) = (each for each in summary.remarks if "the same job is pending" in each)
+    (remark,) = (e.text for e in summary.expectations[-1].excuses if e.name == "pending job")
     assert "member.export_it" in remark
     assert "member.recount" in remark
 

@@ -25,6 +25,7 @@ from planc_runtime.optional.overlaps.excused import excuses_of
 from planc_runtime.optional.overlaps.invariants import Violation
 from planc_runtime.optional.overlaps.missed_jobs import MissedJobs
 from planc_runtime.optional.overlaps.search import Search
+from planc_runtime.optional.overlaps.trial_list import NOT_NEEDED
 from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Method, findings_among
 from planc_runtime.optional.overlaps.worker_start import LONGEST_START, WorkerStart
 from planc_runtime.plan.location import SourceLocation
@@ -113,7 +114,8 @@ class Conclusion:
         for known in self.block.known:
             if self.search.selection or any(known is each for _, each in findings):
                 continue
-            if untested or doubts or tally.left_out or tally.void or not tally.done[Method.HOLD]:
+            has_aimed = tally.done[Method.HOLD] or tally.done[Method.LOCKED_ROWS]
+            if untested or doubts or tally.left_out or tally.void or not has_aimed:
                 remarks.append(f"the known {known.harm} by {known.call} did not show in this run")
             else:
                 verdict = Verdict(Result.PASSED, "no trial has shown it")
@@ -310,6 +312,9 @@ class Conclusion:
             yield f"no job was awaited, because the last run showed none: {_listed(prompt)}"
         if spared := " and ".join(sorted(set(tally.spared))):
             yield f"only some writes met {spared}; `planc hunt` tries the others"
+        unused = (e for e in tally.listed if e.result == NOT_NEEDED)
+        if needless := [f"{each.calls} under `{each.schedule}`" for each in unused]:
+            yield f"not needed, because the write does not use that service: {_listed(needless)}"
         if tally.void:
             yield f"{plural(tally.void, 'trial')} tested nothing: no call was held or accepted"
         if tally.behind_mutex:

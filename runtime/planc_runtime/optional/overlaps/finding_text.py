@@ -58,9 +58,11 @@ _INCIDENT_REMEDIES = {
 }
 _EVENTS = {
     Method.HOLD: "(held here, so that the other request overtakes it)",
+    Method.LOCKED_ROWS: "(both calls had waited for rows that planc had locked)",
     Method.LOST_ANSWER: "(the connection is lost before the answer)",
     Method.SLOW_COMMIT: "(the commit is delayed here)",
     Method.CRASH: "(the service crashes here, and starts again)",
+    Method.CRASH_AT_REQUEST: "(the service crashes before a mock gets its request)",
 }
 
 Line = tuple[str, ...]
@@ -102,6 +104,8 @@ def _occasion(alarm: Alarm) -> str:
         return f"when {name} is sent during `{fault.describe()}`{start}"
     if alarm.trial.method is Method.CRASH:
         return f"when the service crashes between two commits of {name}"
+    if alarm.trial.method is Method.CRASH_AT_REQUEST:
+        return f"when the service crashes before {name} sends a request to a mock"
     if alarm.trial.method is Method.LOST_ANSWER:
         return f"when {name} loses an answer of its database"
     if alarm.trial.method is Method.SLOW_COMMIT:
@@ -110,7 +114,8 @@ def _occasion(alarm: Alarm) -> str:
     calls = f"{name} overlaps {other}" if other else f"two calls of {name} overlap"
     if repeated := alarm.run.stage.start.repeated:
         calls += f" after {plural(len(repeated), 'call')} of {repeated[0].call.name}"
-    return f"when {calls}" if alarm.held else f"when {calls} (without a hold)"
+    is_aimed = alarm.held or alarm.trial.locked_table
+    return f"when {calls}" if is_aimed else f"when {calls} (without a hold)"
 
 
 def _consequence(alarm: Alarm) -> str:
@@ -142,9 +147,13 @@ def _consequence(alarm: Alarm) -> str:
             return (
                 f"it changes {place} without the rest of the write, and a retry does not undo that"
             )
+        case Harm.STALE_READ if alarm.trial.incident:
+            return (
+                f"{read} keeps returning the old data, "
+                f"which does not expire within {LONGEST_REPAIR:g} s"
+            )
         case Harm.STALE_READ:
-            seconds = LONGEST_REPAIR if alarm.trial.incident else 5
-            return f"{read} keeps returning the old data for {seconds:g} s"
+            return f"{read} keeps returning the old data for 5 s"
         case Advisory.REPAIRED if alarm.telltale:
             return f"{read} returns the old data until that expires"
         case Harm.NO_RECOVERY if not alarm.broken:

@@ -6,19 +6,22 @@ import asyncio
 from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import replace
+from functools import partial
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.amounts import is_unbalanced, taken_again, taken_amounts
 from planc_runtime.optional.overlaps.answers import is_broken, is_page
 from planc_runtime.optional.overlaps.broken_reads import BrokenReads
 from planc_runtime.optional.overlaps.changes import (
     Aspect,
-    Change,
     Facts,
+    Place,
     change_between,
     is_amount,
 )
+from planc_runtime.optional.overlaps.mock_stops import MockStop, mock_stops
 from planc_runtime.optional.overlaps.observer import LATE_WAIT
 from planc_runtime.optional.overlaps.oracle import (
     Difference,
@@ -39,7 +42,7 @@ from planc_runtime.optional.overlaps.points import (
 from planc_runtime.optional.overlaps.repeatability import repeatable_run
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.services import Services
-from planc_runtime.optional.overlaps.stages import Start, Write
+from planc_runtime.optional.overlaps.stages import Stage, Start, Write
 from planc_runtime.optional.overlaps.trials import (
     Advisory,
     Alarm,
@@ -73,7 +76,7 @@ class Interruptions:
         self._whole = whole
         self._twice: list[Run] = []
         """Equal runs of the write and its repetition, which are made on demand."""
-        self._remainders: list[Facts] = []
+        self._remainders: list[tuple[Facts, Counter[Place]]] = []
         self._crashes = 0
         self._starts = services.starts
         self._write = whole.writes[0]
@@ -95,6 +98,7 @@ class Interruptions:
             )
             for turn, point in enumerate(points, start=1)
         ]
+        self.pending += mock_stops(whole)
 
     @property
     def _start(self) -> Start:
@@ -143,7 +147,6 @@ class Interruptions:
     async def _interrupt(self, trial: Trial) -> list[Alarm]:
         runner, watch = self._runner, self._runner.observer.watch
         assert watch is not None
-        assert trial.point is not None
         # An earlier crash may have ended the login.
         if self._starts != self._services.starts and not await self.run_references():
             raise Void
@@ -152,26 +155,15 @@ class Interruptions:
             # Only a cache that has the old answer can keep it.
             await self._views.read(stage, among=cached)
             runner.observer.clear()
-        hold = await watch.hold(trial.point.matcher())
-        call = asyncio.create_task(runner.send(stage, self._write))
-        try:
-            held = await await_hold(hold, call, 0.1)
-            node = self._services.topology.node_on(held.sender)
-            if await self._is_quick_job(trial.point, node, call):
-                await hold.release()
-                await runner.conclude(stage, [self._write], [await call])
-                return []
-            if trial.method is Method.CRASH:
-                contents = await runner.observer.databases.read()
-                part = change_between(stage.contents, contents, stage.fresh)
-                if not self._is_new_remainder(part):
-                    return []
-                self._count_crash()
-                await node.kill()
-            await hold.release(lose=trial.method is Method.LOST_ANSWER)
-        finally:
-            await hold.release()
-            reply = await call
+        if trial.request is not None:
+            is_new = partial(self._is_new_remainder, stage, lost=[trial.request])
+            stop = MockStop(runner, self._services, self._whole, trial.request)
+            held, reply = await stop.crash(stage, is_new)
+        elif stopped := await self._stop_at_statement(stage, trial):
+            held, reply = stopped
+        else:
+            return []
+        node = self._services.topology.node_on(held.sender)
         order = [(0, each) for each in watch.statements if each.sender == held.sender]
         await self._start_if_down(node)
         run = await runner.conclude(stage, [self._write], [reply], [held.connection])
@@ -212,6 +204,33 @@ class Interruptions:
             return [replace(trial, kind=Excuse.BOOKKEEPING, places=places)]
         return alarms
 
+    async def _stop_at_statement(
+        self, stage: Stage, trial: Trial
+    ) -> tuple[SqlStatement, Reply] | None:
+        """Return the held statement and the caller's reply, unless the fault is needless."""
+        runner, watch = self._runner, self._runner.observer.watch
+        assert watch is not None
+        assert trial.point is not None
+        hold = await watch.hold(trial.point.matcher())
+        call = asyncio.create_task(runner.send(stage, self._write))
+        try:
+            held = await await_hold(hold, call, 0.1)
+            node = self._services.topology.node_on(held.sender)
+            if await self._is_quick_job(trial.point, node, call):
+                await hold.release()
+                await runner.conclude(stage, [self._write], [await call])
+                return None
+            if trial.method is Method.CRASH:
+                if not await self._is_new_remainder(stage):
+                    return None
+                self._count_crash()
+                await node.kill()
+            await hold.release(lose=trial.method is Method.LOST_ANSWER)
+        finally:
+            await hold.release()
+            reply = await call
+        return held, reply
+
     def _count_crash(self) -> None:
         self._crashes += not self._runner.is_patient
         if self._crashes == _SURE_CRASHES:
@@ -221,17 +240,20 @@ class Interruptions:
                 for each in self.pending
             ]
 
-    def _is_new_remainder(self, part: Change) -> bool:
+    async def _is_new_remainder(self, stage: Stage, lost: Sequence[Place] = ()) -> bool:
         """Return whether a crash is worth its restart. Many commits change nothing that matters."""
-        relevance, whole = self._runner.observer.relevance, self._runner.outcome(self._whole)
+        observer = self._runner.observer
+        part = change_between(stage.contents, await observer.databases.read(), stage.fresh)
+        sent = observer.effects.count() - stage.sent - Counter(lost)
+        relevance, whole = observer.relevance, self._runner.outcome(self._whole)
         facts, of_whole = relevance.of(part), whole.facts
         # What looks like a log may be a purchase that an amount pays for, or show in a read.
         may_show = facts and any(read.is_view for read in self._runner.session.reads)
         if self._runner.invariants.checks or may_show or any(is_amount(e, facts) for e in facts):
             facts, of_whole = relevance.with_bookkeeping(part), whole.all_facts
-        known = [{}, of_whole, *self._remainders]
-        self._remainders.append(facts)
-        return self._runner.is_patient or facts not in known
+        known = [({}, sent), (of_whole, whole.sent), *self._remainders]
+        self._remainders.append((facts, sent))
+        return self._runner.is_patient or (facts, sent) not in known
 
     async def _start_if_down(self, node: ClusterNode) -> None:
         if node.killed or not node.running:

@@ -19,7 +19,6 @@ from planc_runtime.optional.overlaps.sender import Call
 
 _PROBE = HttpRequest("GET", "/planc-probe")
 _PROBE_TIMEOUT = 0.5
-_SHORTEST_START = 2.0
 
 
 @dataclass(slots=True)
@@ -107,9 +106,3 @@ class Services:
         clusters = dict.fromkeys(node.cluster for node in nodes)
         for name in sorted(clusters, key=lambda each: -len(self.topology.dependants_of(each))):
             await self.restart([node for node in nodes if node.cluster == name])
-
-    async def start_alone(self, nodes: Collection[ClusterNode]) -> None:
-        """Start nodes, and let them get far enough to miss a database that is down."""
-        for node in nodes:
-            await node.start()
-        await asyncio.sleep(max(_SHORTEST_START, 1.2 * self.longest_start))

@@ -35,14 +35,16 @@ class Method(Enum):
 
     HOLD = "with one call held"
     NO_HOLD = "without a hold"
+    LOCKED_ROWS = "behind locked rows"
     LOST_ANSWER = "with a lost answer"
     SLOW_COMMIT = "with a slow commit"
     CRASH = "between two commits"
+    CRASH_AT_REQUEST = "with a crash at a mock"
     INCIDENT = "under an incident"
 
     @property
     def is_overlap(self) -> bool:
-        return self in (Method.HOLD, Method.NO_HOLD)
+        return self in (Method.HOLD, Method.NO_HOLD, Method.LOCKED_ROWS)
 
 
 class Round(IntEnum):
@@ -92,6 +94,10 @@ class Trial(NamedTuple):
     """Whether another node does that work."""
     holds_request: bool = False
     """Whether the other call is then held at its request to a mock, while the first goes on."""
+    locked_table: str = ""
+    """The table whose rows planc locks until both calls wait for them."""
+    request: Place | None = None
+    """The route of a mock at whose first request the service crashes."""
 
 
 class Advisory(Enum):
@@ -247,6 +253,10 @@ def _route(entry: Entry) -> object:
 
 class Void(Exception):
     """A trial has tested nothing, because its point was not reached or its calls were refused."""
+
+
+class Needless(Void):
+    """A trial has turned out to be unnecessary, as when a call skips the rows that planc locks."""
 
 
 class Excusal(NamedTuple):
