@@ -111,7 +111,9 @@ def _faults(faults: Sequence[StoryFault], others: int = 0, effect: str = "") -> 
     more = count - sum(each.count for each in shown)
     heading = f"planc injected {'a fault' if count == 1 else plural(count, 'fault')}"
     note = f"and {more:,} more" if more else effect
-    return Step(Role.FAULT, heading, [each.text for each in shown], _at(shown[0].start), note)
+    start, end = shown[0].start, shown[-1].end
+    time = f"from {start:.3f} s on" if end is None else f"from {start:.3f} to {end:.3f} s"
+    return Step(Role.FAULT, heading, [each.text for each in shown], time, note)
 
 
 def _at(time: float) -> str:

@@ -77,7 +77,8 @@ class _Data:
         return precedes(write, read) or (wrong is not None and wrong.invoked <= read.invoked)
 
     def describe(self, read: Operation, write: Operation) -> str:
-        return describe(read)
+        # The status of an absent key, such as 404, adds nothing to "nothing".
+        return describe(replace(read, own=read.own and replace(read.own, error=None)))
 
     def value(self, read: Operation) -> str:
         return value_text(read.value)
@@ -127,7 +128,7 @@ class _Collection(_Data):
     def describe(self, read: Operation, write: Operation) -> str:
         found = contents(read)
         if isinstance(found, str) or not found:
-            return describe(read)
+            return super().describe(read, write)
         if self.lacks(read, write):
             return describe_missing(read, write.args[-1:], len(found))
         size = plural(len(found), "element")
