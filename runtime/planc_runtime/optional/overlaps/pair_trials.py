@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import ExitStack
 from dataclasses import replace
 from math import inf
@@ -16,6 +16,14 @@ from planc_runtime.optional.overlaps.broken_reads import BrokenReads
 from planc_runtime.optional.overlaps.changes import tables_at
 from planc_runtime.optional.overlaps.invariants import Violation, violation_in
 from planc_runtime.optional.overlaps.limits import is_stored_refusal
+from planc_runtime.optional.overlaps.locked_rows import (
+    after_release,
+    comes_to_wait,
+    lock_trials,
+    locked,
+    may_lock_gaps,
+    rows_to_lock,
+)
 from planc_runtime.optional.overlaps.observer import SHORT_POLL
 from planc_runtime.optional.overlaps.oracle import differing
 from planc_runtime.optional.overlaps.pair_judgement import PairJudge, orders_of
@@ -31,11 +39,12 @@ from planc_runtime.optional.overlaps.points import (
 from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.services import Services
-from planc_runtime.optional.overlaps.sql_traces import queried_in
+from planc_runtime.optional.overlaps.sql_traces import mentions, queried_in
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
 from planc_runtime.optional.overlaps.trials import (
     Alarm,
     Method,
+    Needless,
     Rank,
     Round,
     Tally,
@@ -105,7 +114,8 @@ class Pair:
                 self._judge.references = [*self._judge.references, serial] if earlier else [serial]
                 if not earlier:
                     await self._learn_times()
-                    self.pending = self._plan([each.trace for each in serial[:2]])
+                    with_locks = lock_trials(self._runner, serial[:2])
+                    self.pending = self._plan([each.trace for each in serial[:2]], with_locks)
                 await self._reads.prepare(start, orders_of((a, b), has_refusal=True))
                 return True
         one, other = (each.entry for each in self._writes)
@@ -142,7 +152,9 @@ class Pair:
                 return ()
         return only_a, only_b, ab, replace(ba, writes=(a, b), replies=ba.replies[::-1])
 
-    def _plan(self, traces: Sequence[Sequence[SqlStatement]]) -> list[Trial]:
+    def _plan(
+        self, traces: Sequence[Sequence[SqlStatement]], with_locks: Iterable[Trial] = ()
+    ) -> list[Trial]:
         trials = []
         for first in self._directions():
             own, other = self._writes[first].entry, self._writes[1 - first].entry
@@ -173,10 +185,11 @@ class Pair:
                 rank = Rank(Round.SECOND, Tier.OTHER, self._distance)
                 trials += (Trial(Method.HOLD, rank, e, first) for e in last_commit(traces[first]))
         trials.sort(key=lambda each: each.rank)
+        trials += with_locks
         if not all(traces):
             trials += self._without_hold(self._rounds)
         elif all(each.rank.tier is not Tier.AFTER_READ for each in trials):
-            # The calls may still race in the service's memory, or inside one statement.
+            # The calls may still race in the service's memory, or inside an insertion.
             trials += self._without_hold(self._rounds // 4)
         best, *others = trials
         return [best._replace(rank=Rank(Round.FIRST, turn=self._distance)), *others]
@@ -196,8 +209,10 @@ class Pair:
     def _without_hold(self, rounds: int) -> Iterator[Trial]:
         for turn in range(rounds):
             head_start = _HEAD_STARTS[turn // 2 % len(_HEAD_STARTS)]
-            is_needed = self._distance is Distance.SAME_ROWS
-            rank = Rank(Round.SECOND if is_needed else Round.FURTHER, turn=self._distance + turn)
+            rank = Rank(Round.FURTHER, turn=self._distance + turn)
+            if self._distance is Distance.SAME_ROWS:
+                # An aimed trial comes first, because its evidence has the order of the statements.
+                rank = rank._replace(round=Round.SECOND, tier=Tier.OTHER)
             yield Trial(Method.NO_HOLD, rank, None, turn % 2, head_start)
 
     def _give_up_holds(self) -> None:
@@ -209,15 +224,20 @@ class Pair:
         stage = await runner.session.stage(self._start)
         calls: dict[int, asyncio.Task[Reply]] = {}
         held, has_waited = None, False
+        if may_lock_gaps(self._serial[:2]):
+            await self._observer.databases.await_purge()
         try:
             if trial.method is Method.HOLD:
                 held, has_waited = await self._hold(stage, trial, calls, order)
+            elif trial.method is Method.LOCKED_ROWS:
+                await self._send_behind_lock(stage, trial, calls, order)
+                has_waited = True
             else:
                 calls[trial.first] = self._send(stage, trial.first)
                 await asyncio.sleep(trial.head_start * self._duration(trial.first))
                 calls[1 - trial.first] = self._send(stage, 1 - trial.first)
-        except Void:
-            if not self.pending:
+        except Void as void:
+            if not (self.pending or isinstance(void, Needless)):
                 self._give_up_holds()
             replies = await asyncio.gather(*calls.values())
             await runner.conclude(stage, [self._writes[each] for each in calls], replies)
@@ -230,11 +250,14 @@ class Pair:
         has_loss = any(each.kind is Harm.LOST_UPDATE for each in alarms)
         if has_loss and await self._is_ignored_repetition(trial, run):
             alarms = [each for each in alarms if each.kind is not Harm.LOST_UPDATE]
-        if held is None:
-            return alarms
-        for each in run.statements[len(order) :]:
-            is_second = has_waited and each.connection != held.connection
-            order.append((1 - trial.first if is_second else trial.first, each))
+        later = run.statements[len(order) :]
+        if trial.method is Method.LOCKED_ROWS:
+            order += after_release(order, later, trial.first)
+            held = next((each for each in later if mentions(each, [trial.locked_table])), None)
+        elif held is not None:
+            for each in later:
+                is_second = has_waited and each.connection != held.connection
+                order.append((1 - trial.first if is_second else trial.first, each))
         return [replace(each, order=order, held=held) for each in alarms]
 
     async def _is_ignored_repetition(self, trial: Trial, run: Run) -> bool:
@@ -257,6 +280,33 @@ class Pair:
     def _duration(self, index: int) -> float:
         return self._serial[index].answered - self._serial[index].began
 
+    def _stall(self, index: int) -> float:
+        return min(_MAX_STALL, _MIN_STALL + 3 * self._duration(index))
+
+    async def _send_behind_lock(
+        self, stage: Stage, trial: Trial, calls: dict[int, asyncio.Task[Reply]], order: Order
+    ) -> None:
+        """Raises Needless unless both calls wait.
+
+        One that does not may have seen planc's lock, as with `SKIP LOCKED`, and no serial run has.
+        """
+        observer, table, second = self._observer, trial.locked_table, 1 - trial.first
+        rows = rows_to_lock(self._runner, self._serial[:2], stage, table)
+        async with locked(observer.databases, table, rows):
+            for index in (trial.first, second):
+                waits = await observer.databases.lock_waits()
+                calls[index] = self._send(stage, index)
+                # The first call has no rival yet that could keep it from the rows.
+                limit = self._stall(index) + (_MAX_STALL if index == trial.first else 0.0)
+                if not await comes_to_wait(observer, calls[index], waits, limit):
+                    senders = {each.sender for each in observer.statements[len(order) :]}
+                    if index == second and senders <= self._services.workers:
+                        await self._check_for_free_worker(index, lambda: not calls[second].done())
+                    raise Needless
+                order += [(index, each) for each in observer.statements[len(order) :]]
+            if calls[trial.first].done():
+                raise Needless
+
     async def _hold(
         self, stage: Stage, trial: Trial, calls: dict[int, asyncio.Task[Reply]], order: Order
     ) -> tuple[SqlStatement, bool]:
@@ -264,7 +314,6 @@ class Pair:
         watch, first, second = self._observer.watch, trial.first, 1 - trial.first
         assert watch is not None
         assert trial.point is not None
-        call = self._writes[second].entry.call
         grace = self.entries[first].late.limit if trial.is_late else 0.0
 
         def is_second_silent() -> bool:
@@ -289,11 +338,8 @@ class Pair:
                 return held, False
             waits_for_lock = await self._await_end_or_lock(calls[second], second)
             is_stalled = not waits_for_lock and is_second_silent()
-            if is_stalled and not await self._services.has_free_worker(call) and is_second_silent():
-                self._tally.single_workers.add(call.nodes[0].cluster)
-                self.pending = [each for each in self.pending if each.method is not Method.HOLD]
-                self._give_up_holds()
-                raise Void
+            if is_stalled:
+                await self._check_for_free_worker(second, is_second_silent)
             if calls[first].done() and not trial.is_late:
                 # The hold has not stopped the call, as on SQLite without a busy timeout.
                 self._give_up_holds()
@@ -318,6 +364,15 @@ class Pair:
             if parked is not None:
                 await parked.release()
 
+    async def _check_for_free_worker(self, index: int, is_silent: Callable[[], bool]) -> None:
+        """Raises Void if a call is silent because its service handles one request at a time."""
+        call = self._writes[index].entry.call
+        if is_silent() and not await self._services.has_free_worker(call) and is_silent():
+            self._tally.single_workers.add(call.nodes[0].cluster)
+            self.pending = [each for each in self.pending if each.method is Method.NO_HOLD]
+            self._give_up_holds()
+            raise Void
+
     async def _await_request(self, reached: asyncio.Event, index: int) -> None:
         """Raises Void if a call does not reach a mock this time."""
         limit = self.entries[index].late.limit + 3 * self._duration(index)
@@ -340,7 +395,7 @@ class Pair:
     ) -> bool:
         """Wait until a call ends or stalls, and return whether it waits for a database's lock."""
         observer = self._observer
-        stall = min(_MAX_STALL, _MIN_STALL + 3 * self._duration(index))
+        stall = self._stall(index)
         began = last = observer.now()
         count = start = len(observer.statements)
         while observer.now() < min(last, began + _MAX_STALL) + stall:

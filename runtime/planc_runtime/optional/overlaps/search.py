@@ -24,6 +24,7 @@ from planc_runtime.optional.overlaps.trials import (
     Excusal,
     Excuse,
     Method,
+    Needless,
     Priority,
     Rank,
     Round,
@@ -163,6 +164,8 @@ class Search:
                     subject
                 ):
                     subject.pending.clear()
+            except Needless:
+                self._list(subject, [trial], trial_list.NOT_NEEDED)
             except Void:
                 if await self._switches_to_fresh_records(subject):
                     subject.pending.append(trial)

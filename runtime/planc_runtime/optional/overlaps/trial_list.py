@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 NO_DIFFERENCE, ALLOWED, VOID, LEFT_OUT = "no difference", "allowed", "tested nothing", "left out"
 NOT_NEEDED = "not needed"
-"""The write and its job do not use the service of the incident."""
+"""The trial cannot show a bug, as with an incident of a service that the write does not use."""
 
 
 class ListedTrial(NamedTuple):
@@ -35,6 +35,10 @@ def _schedule(trial: Trial, names: Sequence[str]) -> str:
         is_outage = trial.incident.kind == Incident.RESTART
         more = "while the service starts" if is_outage else "even if the write seems safe"
         return trial.incident.describe() + (f", {more}" if trial.is_thorough else "")
+    if trial.request is not None:
+        return f"{trial.method.value}, at {trial.request.column} of {trial.request.table}"
+    if trial.locked_table:
+        return f"{trial.method.value} of {trial.locked_table}, {names[trial.first]} first"
     if trial.point is None:
         return f"{trial.method.value}, {names[trial.first]} first"
     statement, occurrence = trial.point.statement, trial.point.occurrence
