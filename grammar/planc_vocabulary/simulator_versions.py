@@ -39,6 +39,8 @@ SCRAPES_AT_EDGES = 12
 TRANSPARENT_MOCKS = 12
 """The first version whose mocks forward 1xx responses and a half-close, and in which a HEAD uses
 up no response of a GET route."""
+SPREADS_AFTER_HEALS = 12
+"""The first version whose clients try their first node again after the end of any fault."""
 CURRENT = 12
 VERSIONS = range(FIRST, CURRENT + 1)
 SEED_ADVICE = f"write `simulator {CURRENT}` below it, or `simulator {FIRST}` to keep a saved run"

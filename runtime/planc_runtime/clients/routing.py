@@ -72,6 +72,8 @@ class RoutedConnection:
         self._rng = rng
         self.at = start % max(1, len(self._endpoints))
         self._home = self.at
+        self.was_driven_away = False
+        """Whether the client left its first node for lack of an answer, not by a redirect."""
         self._left: Endpoint | None = None
         """A node that the client has left without an error, so that its connection is open."""
         self._fast_path = transport if isinstance(transport, FastPathTransport) else None
@@ -122,6 +124,7 @@ class RoutedConnection:
 
     def move_home(self) -> bool:
         """Send the next operation to the first node, and return whether that is a change."""
+        self.was_driven_away = False
         if self.at == self._home:
             return False
         self._left, self.at = self._endpoints[self.at], self._home
@@ -252,6 +255,7 @@ class RoutedConnection:
             )
             answered.request = reply.request
             return answered, self._misdirected(reply)
+        self.was_driven_away |= endpoint is self._endpoints[self._home]
         if isinstance(self._transport, ShardedTransport):
             endpoint = self._transport.asked or endpoint
         await self._transport.drop(endpoint)

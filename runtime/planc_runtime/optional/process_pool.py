@@ -113,7 +113,7 @@ async def _coordinate(
     async def publish_recoveries(recoveries: Recoveries) -> None:
         while True:
             await recoveries.changed.wait()
-            broadcast("recoveries", recoveries.counts)
+            broadcast("recoveries", recoveries.counts, recoveries.retries)
 
     async def publish_faults(faults: FaultReader) -> None:
         published = None
@@ -224,8 +224,9 @@ async def _work(share: LoadShare, seconds: float | None, channel: Channel) -> No
                         nodes.clear()
                         nodes.update(new)
                     start_signal.set()
-                case "recoveries", counts if share.recoveries is not None:
+                case "recoveries", counts, retries if share.recoveries is not None:
                     share.recoveries.counts |= counts
+                    share.recoveries.retries |= retries
                 case "faults", state:
                     faults = state
                 case "sides", assignment if share.assignments is not None:

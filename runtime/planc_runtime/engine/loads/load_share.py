@@ -90,7 +90,7 @@ class LoadShare:
         )
         homing = None
         if self.recoveries is not None:
-            homing = Homing(self.recoveries.counts)
+            homing = Homing(self.recoveries.counts, self.recoveries.retries)
             self._homings.append(homing)
         return connect(
             member.client,

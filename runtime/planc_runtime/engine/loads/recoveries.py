@@ -26,7 +26,29 @@ _WARM_UP = 0.5
 class Recoveries:
     counts: Counter[str] = field(default_factory=Counter)
     """How often each node has become ready again."""
+    retries: Counter[str] = field(default_factory=Counter)
+    """How often it has been time for the clients that got no answer from a node to try it again."""
     changed: Notifier = field(default_factory=Notifier)
+
+
+@dataclass(slots=True)
+class _Backoff:
+    """The times after a heal at which clients try a node again: after 0.5 s, 1 s, 2 s and so on.
+
+    A fault also silences nodes that it does not name, such as the followers of a paused leader. And
+    a node that is ready may still leave requests unanswered while it catches up.
+    """
+
+    healed: float = inf
+    delay: float = _WARM_UP
+
+    def is_due(self, healed: float, now: float) -> bool:
+        if healed != self.healed:
+            self.healed, self.delay = healed, _WARM_UP
+        is_due = now >= healed + self.delay
+        while now >= healed + self.delay:
+            self.delay *= 2
+        return is_due
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,12 +59,18 @@ class RecoveryWatcher:
 
     @asynccontextmanager
     async def watching(
-        self, nodes: Sequence[ClusterNode], seconds: float | None, *, leaders_only: bool = False
+        self,
+        nodes: Sequence[ClusterNode],
+        seconds: float | None,
+        *,
+        leaders_only: bool = False,
+        retries: bool = False,
     ) -> AsyncIterator[Recoveries]:
-        """Count the recoveries of some nodes during a load of this length."""
+        """Count the recoveries of some nodes during a load of this length, and any `retries`."""
         recoveries, end = Recoveries(), self.context.now() + (inf if seconds is None else seconds)
         tasks = [
-            asyncio.create_task(self._watch(node, recoveries, end, leaders_only)) for node in nodes
+            asyncio.create_task(self._watch(node, recoveries, end, leaders_only, retries))
+            for node in nodes
         ]
         try:
             yield recoveries
@@ -52,18 +80,26 @@ class RecoveryWatcher:
             await asyncio.gather(*tasks, return_exceptions=True)
 
     async def _watch(
-        self, node: ClusterNode, recoveries: Recoveries, end: float, leaders_only: bool
+        self,
+        node: ClusterNode,
+        recoveries: Recoveries,
+        end: float,
+        leaders_only: bool,
+        retries: bool,
     ) -> None:
-        announced, pause = 0, _POLL
+        announced, pause, backoff = 0, _POLL, _Backoff()
         while True:
             await asyncio.sleep(pause)
             disruptions = self._disruptions(node)
-            if (
-                disruptions == announced
-                or not self._is_undisturbed(node)
-                or (leaders_only and "leader" in node.service.roles and node.role != "leader")
+            if not self._is_undisturbed(node) or (
+                leaders_only and "leader" in node.service.roles and node.role != "leader"
             ):
                 pause = _POLL
+            elif disruptions == announced:
+                pause = _POLL
+                if retries and backoff.is_due(self._last_heal(), self.context.now()):
+                    recoveries.retries[node.name] += 1
+                    recoveries.changed.notify_all()
             elif not await self.readiness.passes_probe(node):
                 pause = min(1.5 * pause, _LONGEST_POLL)
             else:
@@ -72,6 +108,13 @@ class RecoveryWatcher:
                     announced = disruptions
                     recoveries.counts[node.name] += 1
                     recoveries.changed.notify_all()
+
+    def _last_heal(self) -> float:
+        """Return when the last fault ended, or infinity if another one has begun since then."""
+        faults = self.faults.all
+        ends = (each.record.end for each in faults if each.record.end is not None)
+        healed = max(ends, default=inf)
+        return inf if any(each.record.start > healed for each in faults) else healed
 
     def _disruptions(self, node: ClusterNode) -> int:
         """Count the events that may have driven clients away. The first start is not one."""

@@ -46,7 +46,7 @@ from planc_runtime.workloads.spec import LoadSpec
 from planc_vocabulary import limits
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.scenario_runs import Run, has_sides
-from planc_vocabulary.simulator_versions import BOTH_SIDES, CONFIRMS
+from planc_vocabulary.simulator_versions import BOTH_SIDES, CONFIRMS, SPREADS_AFTER_HEALS
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,7 +139,12 @@ class LoadRunner:
         is_sticky = workload.client.route == "sticky" and len(names) > 1
         async with (
             # A single client shows only that the leader serves it, and not that a follower does.
-            self.recovery_watcher.watching(homes, seconds, leaders_only=spec.clients == 1)
+            self.recovery_watcher.watching(
+                homes,
+                seconds,
+                leaders_only=spec.clients == 1,
+                retries=is_at_least(SPREADS_AFTER_HEALS, self.config),
+            )
             if is_sticky and seeks_conditions(self.config)
             else nullcontext()
         ) as recoveries:
