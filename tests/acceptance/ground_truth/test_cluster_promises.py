@@ -40,6 +40,15 @@ def test_nothing_is_promised_without_a_majority(tmp_path, fault):
     assert summary.verdict == "passed", summary.because
 
 
+def test_a_load_that_ends_between_two_observations_keeps_the_promise(tmp_path):
+    """The loads of a hunt's trials at failure points are that short."""
+    load = "clients 1\noperations 1\nmix write 100%"
+    summary = summary_of(tmp_path, "healthy", settings=MAJORITY, run="run traffic", load=load)
+
+    [result] = (each for each in summary.expectations if "majority" in each.text)
+    assert result.result == "passed", result.measured
+
+
 def test_a_majority_that_the_load_does_not_ask_is_inconclusive(tmp_path):
     load = "clients 3\nthink 100ms\nnodes n1"
     summary = summary_of(tmp_path, "healthy", settings=MAJORITY, run=LEADER_ALONE, load=load)

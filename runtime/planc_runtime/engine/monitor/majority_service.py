@@ -78,23 +78,39 @@ class MajorityService:
         self._doubt = ""
         self._unasked_outages: list[float] = []
         self._watched_load: float | None = None
+        self._seen_blocks = len(self._phases.blocks)
         self._unread = len(oplog.history)
         self._in_flight: list[Operation] = []
         oplog.is_watched = True
         faults.before_ending_statement.append(self._await_decision)
 
     def read(self) -> Qualified | Refuted:
+        has_missed_load = self._has_missed_brief_load()
         if self._watched_load != self._phases.load_since:
             self._watched_load = self._phases.load_since
             self._end_absence()
         if self._violation is not None:
             return self._violation
+        if self._watched_load is None and has_missed_load:
+            return Qualified(self._doubt, self._excuses())
         if self._watched_load is None:
             raise Missing("it follows a load, so write `always` with it before the `run`")
         if self._oplog.forked:
             raise NotObserved("the load runs in other processes; move the `always` before `run`")
         self._update()
         return self._violation or Qualified(self._doubt, self._excuses())
+
+    def _has_missed_brief_load(self) -> bool:
+        """Return whether a whole load fell between two observations, as a few operations can.
+
+        A load that is shorter than the bound cannot contain an outage that exceeds it.
+        """
+        ended, self._seen_blocks = (
+            self._phases.blocks[self._seen_blocks :],
+            len(self._phases.blocks),
+        )
+        missed = (each for each in ended if each.driven and each.start != self._watched_load)
+        return any(each.end - each.start <= self._bound for each in missed)
 
     def _excuses(self) -> tuple[Excused, ...]:
         if not (outages := self._unasked_outages):
