@@ -58,8 +58,8 @@ def test_a_correct_service_passes_every_trial_and_the_gaps_are_stated(planc: Pla
         ("in_place", 'crash db before it writes "orders"', "sim"),
         ("compacts_in_place", 'crash db before it writes "orders"', "sim"),
         pytest.param("no_deduplication", "cut connections of db before it", "sim", marks=NIGHTLY),
-        pytest.param("stale_lock", "crash db before it", "sim", marks=NIGHTLY),
-        pytest.param("torn_version", 'crash db before it writes "VERSION"', "sim", marks=NIGHTLY),
+        pytest.param("stale_lock", 'crash db after it creates "lock"', "sim", marks=NIGHTLY),
+        pytest.param("torn_version", 'crash db after it creates "VERSION"', "sim", marks=NIGHTLY),
         pytest.param("in_place", 'crash db before it writes "orders"', "local", marks=NIGHTLY),
     ],
 )
