@@ -36,6 +36,8 @@ from planc_runtime.results.trial_steps import TrialStep
 from planc_vocabulary.faults import POWER_CUTS
 
 _LONGEST_TRACE = 10.0
+_SLOW_HEARTBEAT = 5.2
+"""Seconds that include one message of the peers that probe each other every 5 s, as etcd's do."""
 _START_TIMEOUT = 2.0
 _QUIET, _POLL = 0.1, 0.02
 
@@ -80,11 +82,15 @@ class PointProbe:
     async def idle_steps(self) -> list[StepPattern]:
         """Return the steps that the cluster makes by itself, and for planc's own probes."""
         # In the first window, the operations before may still be causing steps.
-        return await self._steps_of_window() and await self._steps_of_window()
+        return await self._steps_within(WINDOW) and await self._steps_within(WINDOW)
 
-    async def _steps_of_window(self) -> list[StepPattern]:
+    async def slow_heartbeats(self) -> list[StepPattern]:
+        """Return the messages that the idle cluster sends too seldom for `idle_steps` to see."""
+        return [each for each in await self._steps_within(_SLOW_HEARTBEAT) if each.verb.is_message]
+
+    async def _steps_within(self, seconds: float) -> list[StepPattern]:
         async with self._tracing("") as trace:
-            await asyncio.sleep(WINDOW)
+            await asyncio.sleep(seconds)
             return list(dict.fromkeys(step.pattern for step in (await trace.read()).steps))
 
     async def trace(

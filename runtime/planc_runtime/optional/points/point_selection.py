@@ -15,6 +15,8 @@ from planc_runtime.interfaces.io_steps import IoStep, StepPattern
 from planc_runtime.results.failure_points import Point
 from planc_vocabulary.io_steps import Verb
 
+_LATE = 0.25
+
 
 class _Identity(NamedTuple):
     """What makes two steps of different traces the same point. Threads make their order vary."""
@@ -78,6 +80,12 @@ def select_points(
     )
     points = [point for _, point in sorted(found.values(), key=lambda each: each[0])]
     return Selection(points, background, max([0.0, *delays]))
+
+
+def has_late_messages(trace: Trace, idle: Collection[StepPattern]) -> bool:
+    """Return whether messages without the operation's value came long after its response."""
+    messages = (e for _, e in own_steps(trace, idle) if e.verb.is_message and not e.marked)
+    return any(each.time > trace.answered + _LATE for each in messages)
 
 
 def is_part_of_start(step: IoStep | StepPattern, host: str) -> bool:

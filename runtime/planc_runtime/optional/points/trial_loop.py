@@ -27,7 +27,12 @@ from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.io_steps import StepPattern
 from planc_runtime.optional.points.explorer import Explorer
 from planc_runtime.optional.points.point_probe import Activity, PointProbe
-from planc_runtime.optional.points.point_selection import Trace, is_part_of_start, select_points
+from planc_runtime.optional.points.point_selection import (
+    Trace,
+    has_late_messages,
+    is_part_of_start,
+    select_points,
+)
 from planc_runtime.optional.points.quick_checks import HeldCheck, may_fail_later
 from planc_runtime.plan.entities import Suite, Workload
 from planc_runtime.plan.sourcemap import PlanLine
@@ -54,6 +59,7 @@ class TrialLoop(Explorer):
         self._started = time.perf_counter()
         self._follow_up: Workload | None = None
         self._idle: list[StepPattern] = []
+        self._knows_slow_heartbeats = False
         self._traces: list[Trace] = []
         self._trial: PointTrial | None = None
         self._has_new_iteration = self._is_closing = False
@@ -251,6 +257,7 @@ class TrialLoop(Explorer):
         self._idle = await self._probe.idle_steps()
         if node := activity.recovering:
             trace, _ = await self._probe.trace(replace(activity, recovering=None), self._idle, None)
+            await self._exclude_slow_heartbeats(trace)
             self._state.settling = select_points([trace], self._idle, str).last_step_delay
             self._idle = [each for each in self._idle if is_part_of_start(each, node.machine)]
 
@@ -260,8 +267,19 @@ class TrialLoop(Explorer):
         trace, traced = await self._probe.trace(activity, self._idle, traces[0] if traces else None)
         traces.append(trace)
         if node is None:
+            await self._exclude_slow_heartbeats(trace)
             state.settling = select_points(traces, self._idle, str).last_step_delay
         self._note_blind_spots(traced, node)
+
+    async def _exclude_slow_heartbeats(self, trace: Trace) -> None:
+        """Watch the idle cluster for longer, once, if late messages may be those of a timer.
+
+        Every trial would otherwise wait for them. In a simulation, such waits cost nothing.
+        """
+        is_due = self._probe.topology.world.real_time and not self._knows_slow_heartbeats
+        if is_due and has_late_messages(trace, self._idle):
+            self._knows_slow_heartbeats = True
+            self._idle = [*dict.fromkeys([*self._idle, *await self._probe.slow_heartbeats()])]
 
     @property
     def _settle(self) -> float:
