@@ -261,9 +261,9 @@ BRIDGE = _among_peers("is joined by one node only", IncidentFault(("bridge",), 5
 STALLED_LEADER = Incident("replaces a stalled leader", Victim.REPLICATED, (_deposing(_STALLED),))
 """The former leader keeps its connections, so its callers must notice its new role."""
 STALLED_NODE = _among_peers("has each node stall", IncidentFault(("pause",), 5000, peer=Peer.EACH))
-LAGGING_FOLLOWER = _among_peers(
-    "fails over to a lagging follower", _LAG, _deposing(("pause",)), _deposing(_APART)
-)
+TWO_FAILOVERS = _deposing(("pause",)), _deposing(_APART)
+"""The first leader lags when the second is cut off, so each of three nodes gets to lead."""
+LAGGING_FOLLOWER = _among_peers("fails over to a lagging follower", _LAG, *TWO_FAILOVERS)
 """The follower must lose the first election. Of three nodes, it alone can win the second."""
 ALL_CRASH = _among_peers("crashes on all nodes", IncidentFault(("crash",), 500, peer=Peer.ALL))
 ALL_LOSE_POWER = _among_peers(
@@ -368,18 +368,19 @@ variations last."""
 
 _LEAK_ROUNDS = 7
 LONG_INCIDENTS = (
-    _among_peers("has a node cut off for 45 s", _LONG_PARTITION),
-    NEXT_LEADER_LOSES_POWER,
-    # Only a node that applies writes in batches can be killed in the middle of one.
+    # Only a node that applies writes in batches can be killed in the middle of one. The links are
+    # slow for most of the load, so that the node's last snapshot falls into a batch too.
     replace(
         _among_peers(
             "crashes on all nodes under load",
-            IncidentFault(("slow",), 3000, delay=30, peer=Peer.ALL),
+            IncidentFault(("slow",), 8000, delay=30, peer=Peer.ALL),
             *ALL_CRASH.faults,
         ),
         client_factor=6,
         repeats=3,
     ),
+    _among_peers("has a node cut off for 45 s", _LONG_PARTITION),
+    NEXT_LEADER_LOSES_POWER,
     _of_successor("with 8 flipped bits", "flip_bits", bits=8),
     _of_successor("with truncated files", "truncate"),
     _among_peers(

@@ -407,7 +407,7 @@ def test_what_a_failed_episode_means(fields, text, status, strict_status):
 @pytest.mark.parametrize(
     ("incident", "outcome", "fields", "status"),
     [
-        ("stalls", Outcome.NOT_TRIED, {}, 3),
+        ("stalls", Outcome.NOT_TRIED, {}, 0),
         ("stalls", Outcome.NOT_TRIED, {"passed_earlier": True}, 0),
         ("stalls", Outcome.INCONCLUSIVE, {"passed_earlier": True}, 3),
         ("stalls", Outcome.INCONCLUSIVE, {"was_host_busy": True}, 3),

@@ -128,14 +128,24 @@ def test_a_failure_hides_no_other_and_is_confirmed_before_the_opening_goes_on():
         assert f'scenario "x when {each}"' in finding.plan.text
 
 
-def test_an_incomplete_opening_prevents_status_0_and_says_what_it_needs():
+def test_an_incomplete_opening_passes_and_says_what_it_has_left_out():
     Path("planc.yaml").write_text("hunt: {faults: [pause]}")
     assert exit_status(hunt(lambda _: PASSED)[0]) == 0
     stats, _, summary = hunt(lambda e: TrialResult("interrupted") if e.earlier else PASSED)
-    stats.outcomes.clear()
-    stats.outcomes["passed"] = 1
-    assert exit_status(stats) == 3
+    assert exit_status(stats) == 0
     assert re.search(r"it needs about \d+ s for 6 more incidents", summary)
+    assert "the hunt has tried little: 1 of 7 incidents of the opening" in summary
+
+    stats.was_interrupted = True
+    assert exit_status(stats) == 3
+
+
+def test_a_hunt_that_has_judged_no_incident_is_inconclusive():
+    stats, _, summary = hunt(lambda e: TrialResult("interrupted") if e.episode else PASSED, 30)
+
+    assert stats.outcomes["passed"], "random schedules do not make up for the incidents"
+    assert exit_status(stats) == 3
+    assert "raise `--for`" in summary.splitlines()[-1]
 
 
 @pytest.mark.parametrize("runs_out", [False, True])

@@ -1,8 +1,9 @@
-"""The plans of the benchmark of replication bugs. No server is started."""
+"""The plans of the benchmark of replication bugs. No real server is started."""
 
 from __future__ import annotations
 
 import sys
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -10,6 +11,12 @@ from tests.benchmarks.replication import first_plan
 from tests.benchmarks.replication.run import AIMED, CASES
 
 from planc.cli.main import main
+from planc.optional.hunt.corpus_progress import Progress
+from planc.optional.hunt.incidents.episode_queue import EpisodeQueue
+from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.optional.hunt.schedules.trial_generator import TrialGenerator
+from planc.optional.hunt.trials.trial_executor import local_executor
+from planc.project.project import Project
 
 
 @pytest.mark.parametrize(
@@ -34,3 +41,31 @@ def test_a_filled_in_first_plan_passes_planc_check(
     monkeypatch.chdir(tmp_path)
 
     assert main(["check"]) == 0
+
+
+@pytest.mark.process
+@pytest.mark.parametrize(
+    ("name", "incident"),
+    [
+        ("08-compaction-reapplies", "crashes 100ms into compact"),
+        pytest.param(
+            "09-index-ahead-of-data", "crashes on all nodes under load", marks=pytest.mark.nightly
+        ),
+    ],
+)
+@pytest.mark.parametrize("is_healthy", [False, True])
+def test_an_incident_shows_the_damage_of_a_node_that_would_only_follow(
+    name: str, incident: str, is_healthy: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    case = replace(first_plan.CASES[name], bug=None) if is_healthy else first_plan.CASES[name]
+    case.write_project(tmp_path, Path(sys.executable).with_name("planc"))
+    monkeypatch.chdir(tmp_path)
+    project, generator = Project.find(), TrialGenerator(None, (), lambda _: None, True)
+    bases = load_base_scenarios(project, ["plans/cluster.plan"])
+    cells = EpisodeQueue(bases, generator, 1, "sim", Progress()).matrix.cells
+    [trial] = (each.trial for each in cells if each.episode.incident.name == incident)
+
+    with local_executor(project) as executor:
+        result = executor.run(trial)
+
+    assert result.verdict == ("passed" if is_healthy else "failed"), result.reason

@@ -1,7 +1,7 @@
 """The rule that derives the exit status of `planc hunt` from its results.
 
-More time must not turn a green hunt red without a failure. So only the opening has to be complete,
-and only a run under tolerated faults has to be decided.
+A hunt that runs out of time passes if it has judged an incident. More time must not turn a green
+hunt red without a failure, so only a run under tolerated faults has to be decided.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ def gaps(stats: HuntStats) -> Iterator[Gap]:
     """Yield the reasons for the status 3. The first is the one to act on."""
     if stats.abort_reason:
         yield Gap.STOPPED
-    if stats.opening.missing():
+    if stats.opening.missing() and (stats.was_interrupted or not stats.opening.has_judged):
         yield Gap.INCOMPLETE_OPENING
     if stats.only_points and not all(each.is_complete for each in stats.points):
         yield Gap.INCOMPLETE_POINTS

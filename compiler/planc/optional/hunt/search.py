@@ -29,6 +29,7 @@ from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedul
 from planc.optional.hunt.stages import Dispatcher, Stage, quota
 from planc.optional.hunt.stats import HuntStats, RunPurpose
 from planc.optional.hunt.time_budget import Budget
+from planc.optional.hunt.time_shares import INCIDENTS, POINTS, SCHEDULES, Account, TimeShares
 from planc.optional.hunt.trials.trial import InvalidTrialError, PlanFile, Trial
 from planc.optional.hunt.trials.trial_executor import TrialExecutor
 from planc.optional.hunt.trials.trial_result import TrialResult
@@ -120,7 +121,7 @@ class Search:
         self.runner.first_only = first_only
         if not self.runner.budget.is_reproducible:
             limit = threads if self._backend == "local" else _MAX_CONTAINER_CLUSTERS
-            self._episodes.spread(min(quota(_OPENING_SHARE, threads), limit))
+            self._episodes.spread(min(quota(_opening_share(threads), threads), limit))
         dispatcher = Dispatcher(self._stages(threads), threads)
         with ThreadPoolExecutor(threads, "hunt") as pool:
             pending = {pool.submit(dispatcher.work) for _ in range(threads)}
@@ -133,6 +134,7 @@ class Search:
             except BaseException:
                 self.runner.cancel()
                 raise
+        self.stats.was_interrupted = self.runner.is_interrupted
         return self.stats
 
     def _stages(self, threads: int) -> list[Stage]:
@@ -141,22 +143,31 @@ class Search:
         order = None if self.stats.only_points else schedules.order
         opening = OpeningStage(self._episodes, runner, self.triage, schedules)
         points = PointsTurns(self._points, runner, order, threads)
+
+        def step_schedule() -> bool:
+            # Shrinking a random schedule would keep the opening from its clusters.
+            return not (self.stats.only_points or opening.has_precedence) and schedules.step()
+
+        if runner.budget.is_reproducible:
+            first = Stage(opening.step, _OPENING_SHARE)
+            # The number of a random schedule must not depend on when the long incidents end.
+            rest = [Stage(points.step, 0.5), Stage(opening.step_later, 1.0)]
+            rest.append(Stage(step_schedule, 0.1))
+        else:
+            incidents = Account(INCIDENTS, opening.step_later)
+            shares = TimeShares(
+                Account(POINTS, points.step), incidents, Account(SCHEDULES, step_schedule)
+            )
+            step_opening = partial(shares.charge, incidents, opening.step)
+            first, rest = Stage(step_opening, _opening_share(threads)), [Stage(shares.step, 1.0)]
         return [
             Stage(self.triage.confirm_saved, 1.0),
-            Stage(opening.step, _OPENING_SHARE),
+            first,
             Stage(self.triage.confirm_next, 0.1),
             Stage(points.step_reduction, 0.1),
             Stage(self.step_overlaps, 0.1),
-            Stage(points.step, 0.5),
-            # The number of a random schedule must not depend on when the long incidents end.
-            Stage(opening.step_long_incident, 1.0 if runner.budget.is_reproducible else 0.35),
-            Stage(self._step_schedule, 0.1),
+            *rest,
         ]
-
-    def _step_schedule(self) -> bool:
-        # Shrinking a random schedule would keep the opening from its clusters.
-        is_due = not (self.stats.only_points or self._episodes.clusters_needed)
-        return is_due and self.schedules.step()
 
     def _run_at_points(self, trial: Trial) -> TrialResult:
         result = self.runner.search(trial)
@@ -181,3 +192,8 @@ class Search:
         if finding is None or finding.path.endswith(REPLAY_FILE):
             self.triage.submit_variant(trial, result)
         return result
+
+
+def _opening_share(threads: int) -> float:
+    """Of two or three threads, one is left to the other stages."""
+    return _OPENING_SHARE if threads > 3 else 0.5

@@ -53,6 +53,8 @@ class HuntStats:
     """The number of schedules by verdict. It includes calibration runs that did not finish."""
     abort_reason: str = ""
     """Set when an `abort when` condition has ended a run, and with it the hunt."""
+    was_interrupted: bool = False
+    """Whether a signal such as Ctrl-C has ended the hunt before its time."""
     unsupported: dict[str, str] = field(default_factory=dict)
     """The kinds of faults that the backend has refused, each with the reason."""
     excluded: dict[str, str] = field(default_factory=dict)

@@ -26,6 +26,7 @@ from planc.syntax import nodes as n
 from planc.tools.diff.render.markdown import code, plain
 from planc_runtime.results.failure_points import TrialOutcome
 from planc_vocabulary.faults import DAMAGING
+from planc_vocabulary.output_terms import explain_terms
 from planc_vocabulary.phrases import plural
 from planc_vocabulary.spellings import name_of
 
@@ -220,6 +221,10 @@ def _skipped_at_points(stats: HuntStats) -> Iterator[tuple[str, str]]:
 
 def _closing_lines(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterator[str]:
     cells = stats.opening.cells
+    if (missing := stats.opening.missing()) and exit_status(stats) == CLEAN:
+        yield f"{_INCOMPLETE}: {_time_needed(stats)}"
+        if planned := sum(each.is_in_plan for each in missing):
+            yield f"`planc run` covers {planned} of these incidents, because the plans have them"
     if late := len(stats.opening.missing(late=True)):
         yield f"not tried: {plural(late, 'longer incident')}, which the report names"
     if earlier := sum(each.is_earlier for each in cells):
@@ -289,17 +294,11 @@ def _conclusion(stats: HuntStats) -> str:
     status, gap = exit_status(stats), next(gaps(stats), None)
     if status == CANNOT_RUN:
         return "nothing could run"
+    if status == FINDINGS and (count := len(stats.opening.missing())):
+        # `--first` may have ended the hunt, and then more time would not help.
+        return f"{_INCOMPLETE}: it has not judged {plural(count, 'incident')}"
     if gap is Gap.INCOMPLETE_OPENING:
-        seconds = 5 * math.ceil(stats.opening.seconds_needed / 5 or 1)
-        count = len(stats.opening.missing())
-        if status == FINDINGS:
-            # `--first` may have ended the hunt, and then more time would not help.
-            return f"{_INCOMPLETE}: it has not judged {plural(count, 'incident')}"
-        return (
-            f"{_INCOMPLETE}: it needs about {seconds} s for "
-            f"{plural(count, 'more incident')}; "
-            "raise `--for` or `--runs`"
-        )
+        return f"{_INCOMPLETE}: {_time_needed(stats)}"
     if status == FINDINGS:
         return "" if stats.count(Standing.FINDING) else "`--strict` makes advisories fail the hunt"
     if status == CLEAN or gap is None:
@@ -318,6 +317,21 @@ def _conclusion(stats: HuntStats) -> str:
     return f"the hunt is inconclusive, because {_GAPS[gap]}{advice}"
 
 
+def _time_needed(stats: HuntStats) -> str:
+    seconds = 5 * math.ceil(stats.opening.seconds_needed / 5 or 1)
+    incidents = plural(len(stats.opening.missing()), "more incident")
+    return f"it needs about {seconds} s for {incidents}; raise `--for` or `--runs`"
+
+
+def _left_out(stats: HuntStats) -> str:
+    """Return the words that tell a reader which incidents of the opening a pass does not cover."""
+    missing = stats.opening.missing()
+    if not missing or all(each.is_in_plan for each in missing):
+        return ""
+    total = sum(not each.episode.is_late for each in stats.opening.cells)
+    return f"{total - len(missing)} of {plural(total, 'incident')} of the opening"
+
+
 def _clean_result(stats: HuntStats) -> str:
     if stats.count(Standing.KNOWN_BUG):
         return "no promise of the plans was broken, except by known bugs"
@@ -326,7 +340,7 @@ def _clean_result(stats: HuntStats) -> str:
 
 def _how_little(stats: HuntStats) -> str:
     """Return the words that keep a reader from trusting a hunt that has left most of its work."""
-    parts = []
+    parts = [*filter(None, [_left_out(stats)])]
     late = sum(each.episode.is_late for each in stats.opening.cells)
     if 2 * (tried := late - len(stats.opening.missing(late=True))) < late:
         parts.append(f"{tried} of {plural(late, 'longer incident')}")
@@ -380,4 +394,6 @@ def markdown_report(
     for kind in kinds:
         counts = (str(coverage.injections[kind, role] or "never") for role in roles)
         lines.append(f"| {name_of(kind)} | {' | '.join(counts)} |")
+    if terms := explain_terms(lines):
+        lines += ["", "## Terms", "", *(f"- {as_text(each)}" for each in terms)]
     return "\n".join([*lines, ""])

@@ -50,6 +50,12 @@ class Budget:
         closing = min(closing, self.seconds * _MAX_CLOSING_SHARE)
         return self.started + self.seconds - closing - time.monotonic()
 
+    def remaining_of(self, share: float) -> float:
+        """Return the seconds until a share of the hunt's time has passed."""
+        if self.seconds is None:
+            return math.inf
+        return self.started + share * self.seconds - time.monotonic()
+
     def has_time(self, seconds: float, reserve: float = 0.0) -> bool:
         """Return whether runs that are expected to take some seconds can still end in time."""
         return seconds * _MARGIN + reserve < self.remaining()

@@ -264,19 +264,22 @@ def test_a_crash_after_each_kind_of_file_and_one_in_a_transfer_come_first() -> N
     assert trials[2].rank.sweep < trials[3].rank.sweep
 
 
-@pytest.mark.parametrize(("runs", "taken"), [(None, 2), (50, 0)])
-def test_a_real_cluster_with_a_leader_gets_some_workers_from_the_start(
-    runs: int | None, taken: int
+@pytest.mark.parametrize(
+    ("runs", "subjects"), [(None, ["start-up", "recovery", "append", "whole"]), (50, [])]
+)
+def test_the_points_of_a_real_cluster_with_a_leader_begin_at_once(
+    runs: int | None, subjects: list[str]
 ) -> None:
     for name in ("replicas.plan", "replicas.py"):
         shutil.copy(Path(__file__).with_name(name), "plans")
     bases = load_base_scenarios(Project.find(), ["plans/replicas.plan"])
     queue = TaskQueue([Job(e, PointCoverage(e.name), Random(1)) for e in subjects_of(bases, ())])
+    begun = []
     # No task ends, as if each kept its worker busy.
-    stage = SimpleNamespace(queue=queue, explore=lambda *_: None)
-    runner = SimpleNamespace(budget=Budget(runs, 180, deterministic=False), may_search=lambda: True)
+    stage = SimpleNamespace(queue=queue, explore=lambda task, *_: begun.append(task.job.subject))
+    budget = Budget(runs, 180, deterministic=False)
+    runner = SimpleNamespace(budget=budget, may_search=lambda: True)
     turns = PointsTurns(stage, runner, SimpleNamespace(generated=0), threads=8)
 
-    assert sum(turns.step() for _ in range(8)) == taken
-    begun = [job.subject.name for job in queue.jobs if job.tasks]
-    assert begun == ["start-up", "whole load"][:taken]
+    assert sum(turns.step() for _ in range(8)) == len(subjects)
+    assert [each.name.split()[0] for each in begun] == subjects

@@ -22,7 +22,6 @@ def main(arguments: Sequence[str]) -> int:
     options = _parser().read(arguments)
     # These imports take a noticeable part of a short time limit, so they must count towards it.
     from planc.cli.output.diagnostics import compile_plans
-    from planc.cli.output.terms import explain_terms
     from planc.execution.runner.report_dir import display_path
     from planc.execution.runner.stack_backend import default_backends
     from planc.optional.cli.output.hunt_progress import HuntProgress
@@ -93,8 +92,7 @@ def main(arguments: Sequence[str]) -> int:
         unit = "h simulated" if result.stats.is_simulated else "h in scenarios"
         totals = f"{corpus.runs} runs, {corpus.simulated_seconds / 3600:.1f} {unit}"
         print(f"{plural(corpus.hunts, 'hunt')} in {display_path(options.corpus)}: {totals}")
-    summary = list(terminal_summary(result.stats, hunt.bases))
-    print(*explain_terms(summary), *summary, sep="\n")
+    print(*terminal_summary(result.stats, hunt.bases), sep="\n")
     if result.unresolved is not None:
         print(f"schedules that did not pass: {os.path.relpath(result.unresolved)}")
     if result.points is not None:
@@ -109,10 +107,10 @@ def _parser() -> Parser:
         "Search for fault schedules that violate an invariant, and save each finding as a plan.",
         examples=["planc hunt plans/store.plan --for 10m", "planc hunt --runs 100 --seed 7"],
         statuses={
-            CLEAN: "the opening is complete, and only advisories and known bugs have failed",
+            CLEAN: "nothing has failed, or only advisories and known bugs have",
             FINDINGS: "there is a finding, new or earlier; with --strict, also an advisory",
             CANNOT_RUN: "nothing could run",
-            INCONCLUSIVE: "the opening is incomplete, or a run under tolerated faults is undecided",
+            INCONCLUSIVE: "no incident was judged, or a run under tolerated faults is undecided",
         },
     )
     parser.paths()

@@ -5,13 +5,15 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
+from planc.optional.hunt.incidents.changes_of_leader import changes_of_leader
 from planc.optional.hunt.incidents.opening import EpisodeBuilder
-from planc.optional.hunt.plans.syntax_node_helpers import words_in
+from planc.optional.hunt.plans.syntax_node_helpers import names_in, words_in
 from planc.optional.hunt.scenarios.base_scenario import BaseScenario
 from planc.optional.hunt.scenarios.fault_model import FaultModel
 from planc.optional.hunt.scenarios.team_actions import TeamAction
 from planc.optional.hunt.schedules.fault_schedule import Schedule, expected_end, sort_by_time
 from planc.optional.hunt.trials.trial import Episode, Trial
+from planc.vocabulary.functions import MAJORITY_SERVES
 from planc.vocabulary.incidents import DURING_ACTIONS, Incident, Peer
 
 _TAIL = 1000
@@ -26,7 +28,9 @@ def action_episodes(base: BaseScenario, unsupported: Collection[str]) -> Iterato
             builder = EpisodeBuilder(base, _for_roles_of(model, incident), model, unsupported)
             faults = builder.faults_from(action.entry.at)
             if faults or not incident.faults:
-                yield _trial(base, action, incident, model, faults)
+                has_crash = any(each.nodes_down for each in faults)
+                closing = changes_of_leader(base, model, unsupported) if has_crash else ()
+                yield _trial(base, action, incident, model, faults, closing)
 
 
 def _subject(base: BaseScenario, action: TeamAction) -> FaultModel:
@@ -44,7 +48,12 @@ def _for_roles_of(model: FaultModel, incident: Incident) -> Incident:
 
 
 def _trial(
-    base: BaseScenario, action: TeamAction, incident: Incident, model: FaultModel, faults: Schedule
+    base: BaseScenario,
+    action: TeamAction,
+    incident: Incident,
+    model: FaultModel,
+    faults: Schedule,
+    closing: tuple[str, ...],
 ) -> Trial:
     # The action may have taken another node down at that moment.
     down = max((each.nodes_down for each in faults), default=0)
@@ -54,10 +63,16 @@ def _trial(
     is_unclaimed = down > model.max_down or (down > 0 and "crash" not in model.tolerated.kinds)
     is_late = incident.is_variation or base.acts_in_every_trial or is_unclaimed
     return Trial(
-        base,
+        _without_promise_of_majority(base) if closing else base,
         schedule,
         expected_end(schedule) + _TAIL,
         0,
         extra_kind="crash" if is_unclaimed else "",
-        episode=Episode(incident, model.cluster, is_late=is_late),
+        episode=Episode(incident, model.cluster, is_late=is_late, closing=closing),
     )
+
+
+def _without_promise_of_majority(base: BaseScenario) -> BaseScenario:
+    """An interrupted change of members may leave too few for a failover, which planc cannot see."""
+    invariants = (each for each in base.invariants if MAJORITY_SERVES not in names_in(each))
+    return replace(base, invariants=tuple(invariants))

@@ -5,10 +5,12 @@ A violation ends its cluster. The episodes that it has left untried or undecided
 
 from __future__ import annotations
 
+import math
 import threading
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from itertools import accumulate
 from random import Random
 
 from planc.optional.hunt.corpus_progress import Progress, trial_key
@@ -18,6 +20,7 @@ from planc.optional.hunt.incidents.action_episodes import action_episodes
 from planc.optional.hunt.incidents.opening import distinct_loads, episodes
 from planc.optional.hunt.incidents.opening_matrix import Cell, Matrix
 from planc.optional.hunt.incidents.opening_rounds import PASSES, Outcome, Round
+from planc.optional.hunt.incidents.planned_incidents import is_in_plan
 from planc.optional.hunt.scenarios.base_scenario import BaseScenario, LibraryUse
 from planc.optional.hunt.scenarios.statement_filter import is_cross_service_check
 from planc.optional.hunt.scenarios.unclaimed_faults import scheduled_unclaimed
@@ -61,9 +64,12 @@ class EpisodeQueue:
         for base, trials in groups:
             random = Random(f"{seed}/opening/{base.location}")
             fixed = (without_accepted_checks(_using_its_plan(each)) for each in trials)
-            self._add(
-                [Cell(generator.opening_trial(e, random), e.episode) for e in fixed if e.episode]
-            )
+            cells = [
+                Cell(generator.opening_trial(e, random), e.episode) for e in fixed if e.episode
+            ]
+            for each in cells:
+                each.is_in_plan = is_in_plan(each.trial, each.episode, bases)
+            self._add(cells)
         self._waiting.sort(key=lambda batch: self._turn_of(batch[0]))
 
     def _add(self, cells: Batch) -> None:
@@ -86,8 +92,8 @@ class EpisodeQueue:
         )
         self._waiting += ([each] for each in cells if each not in shared)
 
-    def _turn_of(self, cell: Cell) -> tuple[int, bool, bool]:
-        """What the corpus has not passed for longest comes first.
+    def _turn_of(self, cell: Cell) -> tuple[int, bool, bool, bool]:
+        """What the corpus has not passed for longest comes first, and what the plan has comes last.
 
         Each kind of incident precedes the variations of all, and a long incident precedes those
         that the opening has put off because they do not suit the topology.
@@ -98,20 +104,24 @@ class EpisodeQueue:
         is_remote = cell.trial.base.is_stack and incident.victim is Victim.PEERS
         is_remote &= cell.episode.is_late and not is_put_off
         last_passed = self._progress.last_passed(self._keys[cell])
-        return last_passed, incident.is_variation or is_remote, is_put_off or is_remote
+        is_variation = incident.is_variation or is_remote
+        return last_passed, cell.is_in_plan, is_variation, is_put_off or is_remote
 
     def spread(self, clusters: int) -> None:
         """Divide the opening among some clusters that run at once.
 
         The unclaimed faults get others, so that none of them can excuse an earlier fault's damage.
+        So do the incidents that the plan has, because they wait for the long ones.
         """
         self._clusters = clusters
         claimed = [[e for e in batch if not _is_unclaimed(e)] for batch in self._waiting]
+        planned = [[e for e in batch if e.is_in_plan] for batch in claimed]
+        claimed = [[e for e in batch if not e.is_in_plan] for batch in claimed]
         unclaimed = [[e for e in batch if _is_unclaimed(e)] for batch in self._waiting]
         firsts = (batch[0].episode for batch in self._waiting)
         sharing = sum(not (each.is_late or each.incident.changes_cluster) for each in firsts)
         each_gets = clusters // max(sharing, 1)
-        parts = [part for each in claimed for part in _deal(each, each_gets)]
+        parts = [part for each in (*claimed, *planned) for part in _deal(each, each_gets)]
         parts += filter(None, unclaimed)
         self._waiting = sorted(parts, key=lambda batch: self._turn_of(batch[0]))
 
@@ -125,12 +135,27 @@ class EpisodeQueue:
         with self._lock:
             return sum(not each[0].episode.is_late for each in (*self._waiting, *self._active))
 
-    def take(self, is_wanted: Callable[[Cell], bool]) -> tuple[Batch, Trial] | None:
-        """Return the next episodes whose first is wanted, and the trial that has them all."""
+    def is_pending(self, is_wanted: Callable[[Cell], bool]) -> bool:
+        """Return whether wanted episodes wait or run."""
+        with self._lock:
+            return any(is_wanted(each[0]) for each in (*self._waiting, *self._active))
+
+    def take(
+        self, is_wanted: Callable[[Cell], bool], seconds: float = math.inf
+    ) -> tuple[Batch, Trial] | None:
+        """Return the next episodes whose first is wanted, and the trial that has them all.
+
+        Those that are not expected to end within some seconds stay in the queue.
+        """
         with self._lock:
             if (batch := next((e for e in self._waiting if is_wanted(e[0])), None)) is None:
                 return None
-            self._waiting.remove(batch)
+            ends = accumulate(each.planned_seconds * self.matrix.pace for each in batch)
+            count = max(_MIN_ROUNDS, sum(each <= seconds for each in ends))
+            at, rest, batch = self._waiting.index(batch), batch[count:], batch[:count]
+            self._waiting[at : at + 1] = [rest] if rest else []
+            for each in rest:
+                each.has_missed_turn = True
             self._active.append(batch)
         return batch, replace(_joined(batch), reports_rounds=True)
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from planc.optional.hunt.incidents.changes_of_leader import changes_of_leader
 from planc.optional.hunt.incidents.open_ended_steps import can_await
 from planc.optional.hunt.plans.syntax_node_helpers import (
     GENERATED,
@@ -91,8 +92,8 @@ def episode_statements(episode: Episode, load: Iterable[str]) -> tuple[str, ...]
         loop = _block("repeat child_processes times", *statements)
         statements = (_block(f"when {children} > 0", count, loop),)
     if episode.repeats > 1:
-        return (_block(f"repeat {episode.repeats} times", *statements),)
-    return statements
+        statements = (_block(f"repeat {episode.repeats} times", *statements),)
+    return (*statements, *episode.closing)
 
 
 def distinct_loads(bases: Sequence[BaseScenario]) -> list[BaseScenario]:
@@ -327,6 +328,9 @@ class EpisodeBuilder:
             (self._load(_LEAD),) if needs_warm_up else (),
             victim.nodes[0] if incident.repeats_for_children else "",
         )
+        if is_down and episode.is_late and incident.faults[0].peer is not Peer.SUCCESSOR:
+            closing = changes_of_leader(self.base, victim, self.unsupported)
+            episode = replace(episode, closing=() if victim.is_stock else closing)
         kinds = incident.faults[-1].kinds
         is_extra = len(kinds) == 1 and kinds[0] in victim.unclaimed | victim.unclaimed_in_incidents
         most_down = max(each.nodes_down for each in schedule)

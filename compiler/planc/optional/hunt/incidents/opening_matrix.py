@@ -17,6 +17,8 @@ _CORNER = "recovery time after a service ..."
 _WIDTH = 120
 _CHECK_SECONDS = 2.0
 """An estimate of what an episode takes besides its load."""
+_CLOSING_SECONDS = 10.0
+"""The same for the changes of leader after it."""
 
 
 @dataclass(eq=False)
@@ -29,6 +31,10 @@ class Cell:
     """Whether it passed when a hunt of the corpus last tried it."""
     was_host_busy: bool = False
     """Whether a busy host may explain that it is inconclusive."""
+    is_in_plan: bool = False
+    """Whether it only repeats what a scenario of the plan does."""
+    has_missed_turn: bool = False
+    """Whether it did not fit into the time of the cluster that was to have it."""
 
     @property
     def is_earlier(self) -> bool:
@@ -57,7 +63,8 @@ class Cell:
 
     @property
     def planned_seconds(self) -> float:
-        return self.episode.repeats * ((self.trial.load_duration or 0) / 1000 + _CHECK_SECONDS)
+        once = (self.trial.load_duration or 0) / 1000 + _CHECK_SECONDS
+        return self.episode.repeats * once + _CLOSING_SECONDS * bool(self.episode.closing)
 
 
 @dataclass
@@ -75,6 +82,11 @@ class Matrix:
         """Return the episodes that have failed, and that none of the saved failures names."""
         failed = (each for each in self.cells if each.result.outcome is Outcome.FAILED)
         return [each for each in failed if not each.explanations(entries)]
+
+    @property
+    def has_judged(self) -> bool:
+        """Whether this hunt itself has a verdict on an incident that took effect."""
+        return any(each.result.outcome in (Outcome.PASSED, Outcome.FAILED) for each in self.cells)
 
     @property
     def seconds_needed(self) -> float:

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable
+from dataclasses import replace
 
 from planc.optional.hunt.findings.failure_triage import Triage
 from planc.optional.hunt.incidents.episode_queue import Batch, EpisodeQueue
 from planc.optional.hunt.incidents.opening_matrix import Cell
 from planc.optional.hunt.schedules.schedule_stage import ScheduleStage
 from planc.optional.hunt.stats import RunPurpose
+from planc.optional.hunt.time_shares import INCIDENTS
 from planc.optional.hunt.trials.trial import Trial
 from planc.optional.hunt.trials.trial_result import NOT_STARTED, UNFINISHED, TrialResult
 from planc.optional.hunt.trials.trial_runner import TrialRunner
@@ -27,23 +30,45 @@ class OpeningStage:
         self._triage = triage
         self._schedules = schedules
 
-    def step(self) -> bool:
-        return self._run_next(lambda cell: not cell.episode.is_late)
+    @property
+    def has_precedence(self) -> bool:
+        """Whether the opening still comes before the long incidents and the schedules."""
+        return self._seconds_of_precedence > 0 and self._queue.is_pending(self._is_first)
 
-    def step_long_incident(self) -> bool:
+    @property
+    def _seconds_of_precedence(self) -> float:
+        budget = self._runner.budget
+        return math.inf if budget.is_reproducible else budget.remaining_of(INCIDENTS)
+
+    def _is_first(self, cell: Cell) -> bool:
+        is_put_off = cell.is_in_plan and not self._runner.budget.is_reproducible
+        return not (cell.episode.is_late or cell.has_missed_turn or is_put_off)
+
+    def step(self) -> bool:
+        seconds = self._seconds_of_precedence
+        return seconds > 0 and self._run_next(self._is_first, seconds, has_precedence=True)
+
+    def step_later(self) -> bool:
+        """Run a long incident, or episodes of the opening that have no precedence."""
         budget, queue = self._runner.budget, self._queue
         pace = queue.matrix.pace if budget.deterministic else 1.0
 
         def fits(cell: Cell) -> bool:
-            return cell.episode.is_late and self._runner.may_search(cell.planned_seconds * pace)
+            if not cell.episode.is_late:
+                return not (self._is_first(cell) and self._seconds_of_precedence > 0)
+            return self._runner.may_search(cell.planned_seconds * pace)
 
+        if not budget.is_reproducible:
+            return self._run_next(fits, budget.remaining() * INCIDENTS)
         # A failure in the opening needs more clusters, which a limited number of runs must allow.
-        is_due = not budget.is_reproducible or not (
+        is_due = not (
             queue.clusters_needed or budget.is_in_last_stage(self._schedules.order.generated)
         )
-        return is_due and self._run_next(fits)
+        return is_due and self._run_next(fits, math.inf)
 
-    def _run_next(self, is_wanted: Callable[[Cell], bool]) -> bool:
+    def _run_next(
+        self, is_wanted: Callable[[Cell], bool], seconds: float, *, has_precedence: bool = False
+    ) -> bool:
         runner, schedules = self._runner, self._schedules
         # A calibration holds the lock for its whole run.
         if not self._queue.has(is_wanted):
@@ -52,10 +77,11 @@ class OpeningStage:
             is_spent = schedules.order.generated == runner.budget.schedules
             if is_spent or not runner.may_search(is_required=True):
                 return False
-            if (taken := self._queue.take(is_wanted)) is None:
+            if (taken := self._queue.take(is_wanted, seconds)) is None:
                 return False
             schedules.order.count_opening(1)
         batch, trial = taken
+        trial = replace(trial, has_precedence=has_precedence)
         result = runner.search(self._triage.without_invalid_checks(trial))
         with schedules.lock:
             if (reached := self._queue.finish(batch, result)) is None:

@@ -58,8 +58,7 @@ class Job:
         if self.has_baseline:
             return next((each.rank for each in self.waiting), None)
         is_stock = self.subject.recovering in self.subject.stock
-        turn = 0 if self.subject.is_replicated_operation else HEAD_START
-        return None if self.tasks else Rank(is_stock=is_stock, turn=turn)
+        return None if self.tasks else Rank(is_stock=is_stock, turn=HEAD_START)
 
     def scripts(self) -> Scripts:
         omitted, bug = tuple(self.omitted), self.planted_bug

@@ -43,6 +43,8 @@ _LONGEST_LOAD = 60.0
 _LONGEST_ABSENCE = 15.0
 """The seconds of load that a replica misses. The incident of a lagging node has the same."""
 _CATCH_UP = "wait 3s"
+_RESTARTS_AND_WAITS = 12.0
+"""The seconds that a trace of the whole load takes besides its loads."""
 _MARGIN = 1.25
 """The factor by which a step may come later in a trial than in its trace."""
 
@@ -341,6 +343,13 @@ class Scripts:
 
     def _bound(self, node: str) -> str:
         return f"within {self._subject.model_of(node).recovery_seconds:g}s"
+
+
+def seconds_of_load_trace(subject: PointSubject) -> float:
+    """Estimate how long real servers take for the run that traces the whole load."""
+    load = subject.base.target_load.seconds or 0.0
+    absences = len(subject.catching_up) * min(load, _LONGEST_ABSENCE)
+    return min(load, _LONGEST_LOAD) + absences + _RESTARTS_AND_WAITS
 
 
 def _start_under(case: Case) -> str:

@@ -6,6 +6,7 @@ of that job's trials.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import replace
 from random import Random
@@ -68,13 +69,13 @@ class PointsStage:
             if not job.is_blocked:
                 job.block(obstacle)
 
-    def explore(self, task: Task, seconds: float) -> None:
-        """Run a task of the queue. `seconds` remain for the whole stage."""
+    def explore(self, task: Task, seconds: float, threads: int = 1) -> None:
+        """Run a task of the queue. `seconds` remain for the whole stage, in each of its threads."""
         try:
             if task.is_alone:
                 self._try_alone(task)
             else:
-                share = seconds / (self.queue.rivals_of(task) + 1)
+                share = seconds / math.ceil((self.queue.rivals_of(task) + 1) / threads)
                 self._loop(task, min(max(share, min(seconds, _SHORTEST_RUN)), _LONGEST_RUN))
             self._update_corpus(task.job, finished=task)
         except BaseException:

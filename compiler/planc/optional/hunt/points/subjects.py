@@ -76,17 +76,13 @@ class PointSubject:
     def is_replicated(self) -> bool:
         return any(each.has_leader and len(each.nodes) > 1 for each in self.base.fault_models)
 
-    @property
-    def is_replicated_operation(self) -> bool:
-        """Whether its points are mostly messages between peers, which the incidents lose too."""
-        return self.is_replicated and not (self.is_load or self.is_first_start or self.recovering)
-
 
 def subjects_of(bases: Sequence[BaseScenario], unsupported: Collection[str]) -> list[PointSubject]:
     """Return the operations and loads of all base scenarios, then recoveries and first starts.
 
     The first start of a replicated cluster leads instead. It creates most kinds of files, and takes
-    the least time to trace.
+    the least time to trace. Its recoveries follow, because its operations are mostly messages
+    between peers, which the incidents lose too.
     """
     loads = distinct_loads([each for each in bases if each.operations])
     subjects = [e for base in loads for e in _subjects(base, unsupported, named=len(loads) > 1)]
@@ -96,7 +92,7 @@ def subjects_of(bases: Sequence[BaseScenario], unsupported: Collection[str]) -> 
 def _place(subject: PointSubject) -> tuple[int, bool]:
     if subject.is_first_start:
         return -1 if subject.is_replicated else 1, False
-    return 0, bool(subject.recovering)
+    return 0, bool(subject.recovering) != subject.is_replicated
 
 
 def _subjects(

@@ -34,12 +34,6 @@ class TaskQueue:
             ranks = (rank for _, rank in self._ranked(is_due))
             return any(not (e.turn > 0 or e.is_stock or e.is_postponed) for e in ranks)
 
-    @property
-    def running(self) -> int:
-        """The number of tasks that threads have taken."""
-        with self.lock:
-            return sum(len(job.tasks) for job in self.jobs)
-
     def rivals_of(self, task: Task) -> int:
         """Return the number of other subjects that wait for a thread as urgently."""
         with self.lock:

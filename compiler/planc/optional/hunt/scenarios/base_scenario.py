@@ -20,6 +20,7 @@ from planc.syntax import nodes as n
 from planc.syntax.printer.node_printer import Sources
 from planc.syntax.traversal import walk
 from planc.vocabulary.advisories import AdvisoryKind
+from planc.vocabulary.incidents import Incident
 
 DEFAULT_LOAD_SECONDS = 10
 """The duration of a load whose own duration is not a literal."""
@@ -101,6 +102,8 @@ class BaseScenario:
     """The team's actions during the target load."""
     omitted_actions: tuple[str, ...] = ()
     """The locations of the operator's steps that no trial has."""
+    library_incidents: frozenset[tuple[Incident, str]] = frozenset()
+    """The incidents of `planc/incidents` that the scenario injects, each with its cluster."""
     variants: tuple[BaseScenario, ...] = ()
     """The same scenario on the clusters that other plans build from the same services."""
     known_params: frozenset[str] = frozenset()

@@ -68,6 +68,7 @@ from planc.optional.hunt.scenarios.fault_model import (
 )
 from planc.optional.hunt.scenarios.invariant_collector import ServiceInvariants
 from planc.optional.hunt.scenarios.late_checks import planned_watch
+from planc.optional.hunt.scenarios.library_incidents import library_incidents
 from planc.optional.hunt.scenarios.nested_loads import with_loads_at_top
 from planc.optional.hunt.scenarios.sent_operations import sent_operations
 from planc.optional.hunt.scenarios.statement_filter import (
@@ -379,6 +380,7 @@ class _PlanLoader:
             upgrades=upgrade_entry(target),
             clean_up=clean_up_of(node),
             actions=tuple(finder.actions_in(target, kept)),
+            library_incidents=frozenset(library_incidents(plan, scenario)),
             inferred_checks=frozenset(steps.inferred_checks),
             sources=sources,
             has_faults=has_faults,

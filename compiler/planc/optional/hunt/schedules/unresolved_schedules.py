@@ -9,12 +9,13 @@ from collections import Counter
 from pathlib import Path
 
 from planc.atomic_write import write_atomically
+from planc.execution.runner.report_dir import LOG
 from planc.optional.hunt.plans.plan_printer import print_plan
 from planc.optional.hunt.trials.trial import Trial
 
 _MAX_PER_OUTCOME = 20
 _COMMENT_WIDTH = 96
-_EVIDENCE = ("logs", "history.jsonl", "events.jsonl", "summary.json")
+_EVIDENCE = ("logs", "history.jsonl", "events.jsonl", "summary.json", LOG)
 
 
 class UnresolvedSchedules:

@@ -42,6 +42,8 @@ class Episode:
     """The load that it needs first, unless another episode precedes it."""
     parent: str = ""
     """The node for each of whose child processes it is repeated."""
+    closing: tuple[str, ...] = ()
+    """The statements after its last repetition, which bring hidden damage to light."""
 
 
 @dataclass(frozen=True)
@@ -75,6 +77,8 @@ class Trial:
     episode: Episode | None = None
     reports_rounds: bool = field(default=False, compare=False)
     """Whether each episode ends with a `heal`, at which the run records its recovery."""
+    has_precedence: bool = field(default=False, compare=False)
+    """Whether its episodes get a cluster before the runs of the other stages do."""
     is_as_written: bool = False
     """Whether it is `base.written` with some of its own faults, instead of `base.steps`."""
 

@@ -18,6 +18,7 @@ from pathlib import Path
 from planc.diagnostics import Severity
 from planc.emit.module_renderer import emit
 from planc.execution.runner.executor import Executor
+from planc.execution.runner.missing_results import why_no_result
 from planc.execution.runner.purposes import OVERLAPS, TRIAL, Starved
 from planc.execution.runner.pytest_supervisor import SilentObserver
 from planc.execution.runner.report_dir import scratch_dir
@@ -142,7 +143,7 @@ class LocalTrialExecutor(TrialExecutor, SilentObserver):
         folders = list(filter(ScenarioSummary.find, folders))
         if result.interrupted or 0 < len(folders) == len(result.outcomes):
             return folders, ""
-        return folders, result.progress.error or "pytest could not run"
+        return folders, why_no_result(result, request.reports)
 
     def _submit(self, trial: Trial, finding: PlanFile | None, cancel: Cancel) -> TrialResult:
         is_replay = finding is not None
@@ -261,7 +262,8 @@ class LocalTrialExecutor(TrialExecutor, SilentObserver):
         if result.interrupted:
             return read_interrupted_run(trial, plan, request.reports)
         if not result.outcomes:
-            return TrialResult("error", reason=result.progress.error or "pytest could not run")
+            reason = why_no_result(result, request.reports)
+            return TrialResult("error", reason=reason, folder=request.reports)
         outcome = result.outcomes[-1]
         return read_trial_result(trial, plan, outcome, request.reports / outcome.folder)
 
@@ -283,7 +285,7 @@ def _has_begun_trials(request: RunRequest) -> bool:
 def _priority(trial: Trial) -> Priority:
     if trial.is_at_points:
         return Priority.POINTS
-    if trial.episode is None or (trial.reports_rounds and trial.episode.is_late):
+    if trial.episode is None or (trial.reports_rounds and not trial.has_precedence):
         return Priority.NORMAL
     return Priority.OPENING if trial.reports_rounds else Priority.CONFIRMATION
 

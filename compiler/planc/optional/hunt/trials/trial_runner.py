@@ -43,6 +43,10 @@ class TrialRunner:
         """Whether `--first` has its finding. Only confirmations run after that."""
         return self.first_only and self.stats.has_failed
 
+    @property
+    def is_interrupted(self) -> bool:
+        return bool(self._executor.stops)
+
     def cancel(self) -> None:
         self._is_cancelled = True
         self._executor.stop()

@@ -1,0 +1,25 @@
+"""The incidents that a scenario injects by calling the library `planc/incidents`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from planc import model as m
+from planc.vocabulary import incident_library
+from planc.vocabulary.incidents import Incident
+from planc_host import bundled_libraries
+
+_BLOCKS = {each.name: each.incident for each in incident_library.ALL}
+
+
+def library_incidents(plan: m.Plan, scenario: m.Scenario) -> Iterator[tuple[Incident, str]]:
+    """Yield each incident with the name of its cluster, unless a variable stands for that."""
+    for use in m.walk_scenario(plan, scenario):
+        if not isinstance(use, m.FaultUse):
+            continue
+        path, _, block = use.key.rpartition("#")
+        if bundled_libraries.written(path) != incident_library.PATH or block not in _BLOCKS:
+            continue
+        match use.arguments[0]:
+            case m.Reference(means="cluster", name=cluster):
+                yield _BLOCKS[block], cluster
