@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from datetime import UTC, datetime, timedelta
 
-WEEKDAYS = ("Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday")
+from planc_vocabulary.calendar_days import WEEKDAYS, midnight_of
 
 
 def date_after(days: float, format: str, weekday: str | None = None) -> str:
@@ -18,10 +18,6 @@ def date_after(days: float, format: str, weekday: str | None = None) -> str:
     # The C library takes `%s` in the local time zone, if it has that directive at all.
     seconds = {"%s": str(int(moment.timestamp()))}
     return moment.strftime(re.sub("%.", lambda found: seconds.get(found[0], found[0]), format))
-
-
-def midnight_of(moment: datetime) -> datetime:
-    return moment.replace(hour=0, minute=0, second=0, microsecond=0)
 
 
 def _on_weekday(now: datetime, days: float, weekday: str) -> datetime:

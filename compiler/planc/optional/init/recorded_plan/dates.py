@@ -11,7 +11,7 @@ from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 
 from planc.optional.init.binding.steps import RelativeDate
-from planc_runtime.plan.dates import WEEKDAYS, midnight_of
+from planc_vocabulary.calendar_days import WEEKDAYS, midnight_of
 
 _DAY = timedelta(days=1)
 _DATE = re.compile(r"(\d{1,4}[-./]\d\d?[-./]\d{1,4})([T ][\d:.+ APMZ-]+)?")
