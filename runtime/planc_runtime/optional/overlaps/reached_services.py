@@ -34,7 +34,11 @@ async def needless_incidents(
     """
     trials = {each: [e for e in each.pending if _is_about_write(e)] for each in subjects}
     writes = {each: each.entries[0] for each in subjects if trials[each]}
-    if len(writes) < 2:
+    if len(writes) < 2 or not any(
+        _may_be_unused(incidents, trial, write)
+        for e, write in writes.items()
+        for trial in trials[e]
+    ):
         return {}
     used = {each: await _used_by(runner, incidents, write) for each, write in writes.items()}
     visible = set[str]().union(*filter(None, used.values()))
@@ -53,6 +57,16 @@ async def needless_incidents(
 def _is_about_write(trial: Trial) -> bool:
     """The others test the stack, as whether a service starts while another one is down."""
     return trial.incident is not None and trial.rank.round is Round.INCIDENTS
+
+
+def _may_be_unused(incidents: Incidents, trial: Trial, write: Entry) -> bool:
+    """The runs are spared if each incident hits a called node, a job or the only database."""
+    assert trial.incident is not None
+    clusters = {e.cluster for e in write.call.nodes} | {e.cluster for e in write.late.commits}
+    return not any(
+        node.cluster in clusters or list(incidents.services.sql_servers) == [node.machine]
+        for node in incidents.nodes_of(trial.incident)
+    )
 
 
 async def _used_by(runner: Runner, incidents: Incidents, write: Entry) -> set[str] | None:

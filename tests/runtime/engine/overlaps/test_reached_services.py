@@ -68,8 +68,9 @@ def test_only_an_observation_makes_an_incident_needless(first, second, needless,
         for each in (Round.INCIDENTS, Round.RESTARTS)
         for name in ("db", "cache")
     ]
-    subjects = [Mock(entries=[Mock()], pending=trials) for _ in range(2)]
-    incidents = Mock(nodes_of=lambda name: [node(name)])
+    write = Mock(**{"call.nodes": [node("web")], "late.commits": ()})
+    subjects = [Mock(entries=[write], pending=trials) for _ in range(2)]
+    incidents = Mock(nodes_of=lambda name: [node(name)], **{"services.sql_servers": ["db"]})
 
     found = asyncio.run(reached_services.needless_incidents(Mock(), incidents, subjects))
 
