@@ -100,17 +100,21 @@ def for_story(faults: Iterable[FaultSummary]) -> list[StoryFault]:
     """Describe faults by their real nodes, and count the repetitions of each."""
     reported: dict[str, StoryFault] = {}
     for each in faults:
-        if same := reported.get(text := label_of(each)):
+        if same := reported.get(label_of(each)):
             same.count, same.end = same.count + 1, each.end
-            continue
-        reported[text] = StoryFault(
-            text=text,
-            start=each.start,
-            end=each.end,
-            leaders=each.leaders,
-            destroys=bool(_harm(each)),
-        )
+        else:
+            reported[label_of(each)] = described(each)
     return list(reported.values())
+
+
+def described(fault: FaultSummary) -> StoryFault:
+    return StoryFault(
+        text=label_of(fault),
+        start=fault.start,
+        end=fault.end,
+        leaders=fault.leaders,
+        destroys=bool(_harm(fault)),
+    )
 
 
 def label_of(fault: FaultSummary) -> str:

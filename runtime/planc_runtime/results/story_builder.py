@@ -48,7 +48,10 @@ def story_of(
         wanted=meaning(failure.text) or ("" if witness else _wanted(failure)),
         witness=witness,
         exchanges=[] if witness else _exchanges(failure, errors),
-        faults=fault_selection.for_story(chosen),
+        # In an account, it matters which of two equal faults came before the write.
+        faults=[*map(fault_selection.described, chosen)]
+        if witness
+        else fault_selection.for_story(chosen),
         found=witness.found if witness else _evidence(failure),
         other_faults=sum(each not in chosen for each in between),
         notes=rollbacks[:_ROLLBACKS],

@@ -116,10 +116,11 @@ def test_a_right_answer_of_a_healthy_replica_does_not_clear_a_fault() -> None:
 def test_a_replica_may_stop_long_before_the_write_that_a_client_misses() -> None:
     rows = account(
         "set-total",
-        *(at(time, "add", key, time) for time, key in ((5, "a"), (10.5, "a"), (15, "b"))),
-        at(25, "read", "b", on="n3", value=[]),
+        *(at(time, "add", key, time) for time, key in ((5, "a"), (6, "b"), (10.5, "a"), (15, "b"))),
+        at(14, "read", "b", on="n3", value=[6]),
+        at(25, "read", "b", on="n3", value=[6]),
         at(40, "final_read", "a", on="n3", value=[5]),
-        at(40, "final_read", "b", on="n3", value=[]),
+        at(40, "final_read", "b", on="n3", value=[6]),
     )
 
     assert named(rows) == [10, 20]

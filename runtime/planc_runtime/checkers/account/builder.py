@@ -179,6 +179,10 @@ def _account(data: ExpectedData, write: Operation, wrong: Operation, witness: Wi
     known = _held_before(data, wrong, write)
     if right is not None:
         known.append(right.invoked)
+    since = max(known, default=witness.since)
+    if witness.since is not None and not (right and data.shows(right, write)):
+        # The node never had this write, and may have missed one of another key much earlier.
+        since = min(witness.since, since or witness.since)
     first = "" if wrong.f == "final_read" else ", the first wrong answer"
     is_bounded = witness.span is not None and witness.span[0] < witness.span[1]
     return replace(
@@ -186,7 +190,7 @@ def _account(data: ExpectedData, write: Operation, wrong: Operation, witness: Wi
         call=request_text(write),
         found=[data.describe(wrong, write) + first],
         last_right=Answer(data.describe(right, write), right.invoked) if right else None,
-        since=max(known, default=witness.since),
+        since=since,
         until=witness.until if is_bounded else wrong.completed,
         read_at=wrong.invoked,
         is_loss=True,
