@@ -102,6 +102,7 @@ def test_the_verdict_and_the_logs_show_lines_around_the_fault(project: Path, bac
     assert [text.split("  ")[-1] for text in texts if text.startswith("n1:")] == [
         "stored apple red",
         "served apple None",
+        "served apple None",  # planc asks what the node finally holds.
     ]
     assert "served apple None" in render(summary)
     assert "pineapple" not in render(summary)
