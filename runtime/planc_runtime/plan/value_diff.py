@@ -70,7 +70,7 @@ def _diff_operands(compared: Binary, scope: Scope, *, is_long: bool) -> str | No
     is_equality = compared.symbol in ("==", "!=")
     if not (is_equality and is_long and _same_shape(left, right) and _any_long(left, right)):
         return hidden_difference(one, left, other, right)
-    if _frozen(left) == _frozen(right):
+    if left == right or _frozen(left) == _frozen(right):
         return f"{one} and {other} were both {show(left)}"
     return _difference(one, left, other, right)
 
@@ -151,7 +151,8 @@ def _difference(one: str, left: Any, other: str, right: Any) -> str:
 
 def _spelled_out(text: str) -> str:
     """Show the code of each character outside ASCII, and of each space that follows another."""
-    return _brief(json.dumps(text[: 2 * _SHORT]).replace("  ", " \\u0020"))
+    escaped = json.dumps(text[: 2 * _SHORT]).replace("  ", " \\u0020")
+    return _brief(escaped.replace("\\u2026", "…"))  # That is the mark of a cut.
 
 
 def _pairs(left: Any, right: Any) -> Iterator[tuple[Any, Any, Any]]:

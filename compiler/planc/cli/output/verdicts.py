@@ -71,7 +71,7 @@ def show_exemptions(console: Console, outcomes: Sequence[ScenarioResult]) -> Non
             text = f"{first.line}  {first.title}: {count}: {_first_line(first.because)}"
             print_wrapped(console, text, 2, STYLE[first.verdict])
         for each in runs:
-            for text in each.discarded_runs:
+            for text in (e for e in each.discarded_runs if e not in each.routine_remarks):
                 print_wrapped(
                     console, f"{each.line}  seed {each.seed}: {_first_line(text)}", 2, "yellow"
                 )

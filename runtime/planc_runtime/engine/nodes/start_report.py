@@ -1,4 +1,4 @@
-"""What a node that did not start was told to run, and what it wrote."""
+"""The command and the output of a node that did not start."""
 
 from __future__ import annotations
 

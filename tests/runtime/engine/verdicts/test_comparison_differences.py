@@ -132,12 +132,12 @@ def test_a_difference_does_not_show_the_end_of_a_secret() -> None:
         (0.1, 0.1, "s", ("100 ms", "100 ms")),
     ],
 )
-def test_a_measure_is_told_from_its_limit(
+def test_a_measure_never_looks_like_its_limit(
     one: float, other: float, unit: str, texts: tuple[str, str]
 ) -> None:
     assert show_apart(one, other, unit) == texts
 
 
-def test_long_values_of_a_history_are_told_apart() -> None:
+def test_long_values_of_a_history_look_different() -> None:
     first, second, same = (value_text("-" * 300 + each) for each in "xyx")
     assert second != first == same
