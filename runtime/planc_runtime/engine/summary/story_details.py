@@ -90,7 +90,9 @@ class StoryDetails:
             logged = self.logged_errors(self._logs_on_path(asked), self.period(failure, story))
             said = "\n".join([story.measured, *story.found, *story.logs])
             new = [each for each in logged if each.partition(": ")[2] not in said]
-            story.logs = [*new[:1], *story.logs, *new[1:]][:_LOG_LINES]
+            # Beside an error, there is room only for the line about the wrong answer.
+            quoted = story.logs[-1:] if new else story.logs
+            story.logs = [*new[:1], *quoted, *new[1:]][:_LOG_LINES]
         return story
 
     def _add_outage(self, story: Story, outage: MajorityOutage) -> None:
