@@ -134,7 +134,8 @@ def run_once(
         summary.time_use = stopwatch.time_use() if is_real else None
         with writing(folder):
             summary.write(folder)
-        if summary.verdict is ScenarioVerdict.PASSED:
+        # Only the logs of a further stack are kept, so its data need not be searched for secrets.
+        if summary.verdict is ScenarioVerdict.PASSED or options.stack > 1:
             remove_data(folder, alias)
         was_masked = seal(folder, redactor := SECRETS.redactor())
         LEDGER.write(Entry.SEALED, [folder.absolute()])

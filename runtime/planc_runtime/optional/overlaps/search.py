@@ -193,8 +193,12 @@ class Search:
         return False
 
     def priority(self, subject: Subject, trial: Trial) -> Priority:
-        """The further trials of a pair that has failed mostly show the same harm again."""
-        is_postponed = trial.rank.round is Round.FURTHER and subject in self._harmed
+        """The further trials of a pair that has failed mostly show the same harm again.
+
+        A page that records each visit pairs with most writes, and would crowd out their trials.
+        """
+        is_minor = subject in self._harmed or any(e.is_writing_get for e in subject.entries)
+        is_postponed = trial.rank.round is Round.FURTHER and is_minor
         return trial.rank.round, is_postponed, trial.rank
 
     def _note_unmet(self, subject: Subject, trial: Trial) -> None:
