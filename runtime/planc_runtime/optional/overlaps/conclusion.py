@@ -147,7 +147,8 @@ class Conclusion:
         else:
             remarks = [Routine(f"`{TEXT}` ran {measured}"), *reasons, *remarks]
             verdict = Verdict(Result.PASSED, measured, data=data, remarks=remarks)
-            verdict = verdict.excused_by(*excuses_of(tally))
+            if all(known for _, known in findings):
+                verdict = verdict.excused_by(*excuses_of(tally))
         self.recorder.record_expectation(self.block.location, TEXT, verdict)
 
     def _findings(self) -> list[tuple[Alarm, KnownHarm | None]]:
