@@ -16,6 +16,7 @@ from typing import Any
 from planc_runtime.engine.stopwatch import spends
 from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.databases.contents import Contents, Counters, DatabaseError
 from planc_runtime.optional.overlaps.answers import (
     Acknowledgement,
@@ -352,14 +353,20 @@ class Session:
 
     async def _needs_fewer_queries(self, read: Entry, stage: Stage) -> bool:
         observer = self._observer
-        if not (first := sum(mentions(each, stage.contents) for each in read.statements)):
+
+        def queries_in(statements: Sequence[SqlStatement]) -> int:
+            """A worker's poll may fall into either run."""
+            own = (each for each in statements if each.sender not in self.ledger.workers)
+            return sum(mentions(each, stage.contents) for each in own)
+
+        if not (first := queries_in(read.statements)):
             return False
         restore_mocks = observer.effects.checkpoint()
         observer.clear()
         await self._sender.send(stage.call_of(read))
         await observer.read()
         restore_mocks()
-        return sum(mentions(each, stage.contents) for each in observer.statements) < first
+        return queries_in(observer.statements) < first
 
     async def _find_working_state(self, entry: Entry) -> None:
         """Try a call that has failed in earlier states: `reject` works only before `approve`."""
