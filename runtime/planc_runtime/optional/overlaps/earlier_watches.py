@@ -1,17 +1,15 @@
 """The watches for jobs and timers that a run can spare, because another run has made them.
 
-A further stack takes those of the first stack. A replay takes those of the last whole run, and does
-not follow the calls that had no job there. It follows the selected calls all the same, because a
-fix may move their work into a job.
+A further stack takes those of the first stack, and a replay those of the last run. Neither follows
+the calls that had no job there. A replay follows its selected calls all the same, because a fix may
+move their work into a job.
 """
 
 from __future__ import annotations
 
 import hashlib
-from contextlib import suppress
 from pathlib import Path
 
-from planc_runtime.atomic_files import write_whole
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.stack_pool import StackPool
 from planc_runtime.engine.state.recorder import Recorder
@@ -22,8 +20,6 @@ from planc_runtime.optional.overlaps.search import Search
 
 
 class EarlierWatches:
-    """Its files are only an aid, so a missing or read-only one is no error."""
-
     def __init__(
         self, config: ScenarioConfig, recorder: Recorder, search: Search, pool: StackPool | None
     ) -> None:
@@ -31,7 +27,6 @@ class EarlierWatches:
         self._session = search.runner.session
         block = config.declaration.plan.source, config.folder.name, len(recorder.notes.explorations)
         name = hashlib.sha256(ascii(block).encode()).hexdigest()[:16]
-        self._prompt_calls = Path(config.root, ".planc", "prompt-calls", name)
         self._of_last_run = KeptWatch(Path(config.root, ".planc", "watches", name))
         self._of_first_stack = KeptWatch(pool.folder / "watch") if pool else None
         self._is_first_stack = config.options.stack <= 1
@@ -40,10 +35,11 @@ class EarlierWatches:
         """Call this before the run in order."""
         finder, selection = self._session.job_finder, self._search.selection
         if selection:
-            finder.unfollowed = self._read_prompt_calls() - set(selection)
+            finder.unfollowed = set(self._of_last_run.prompt_calls()) - set(selection)
             finder.earlier_watch = self._of_last_run.idle_watch
         elif self._of_first_stack and not self._is_first_stack:
             finder.earlier_watch = self._of_first_stack.idle_watch
+            finder.prompt_on_first_stack = self._of_first_stack.prompt_calls
         kept = (each.read() for each in (self._of_first_stack, self._of_last_run) if each)
         watched = next(filter(None, kept), Watched(needs_closer_look=False))
         finder.may_hurry = self._may_hurry() and not watched.needs_closer_look
@@ -58,10 +54,9 @@ class EarlierWatches:
         else:
             await watch.run()
         if finder.is_sought and self._is_first_stack:
-            self._write_prompt_calls()
             needs_closer_look = finder.needs_closer_look or self._config.follows_each_write
             for each in filter(None, (self._of_first_stack, self._of_last_run)):
-                each.write(Watched(needs_closer_look, finder.idle_watch))
+                each.write(Watched(needs_closer_look, finder.idle_watch, self._prompt_calls()))
 
     def _may_hurry(self) -> bool:
         """Return whether jobs are unlikely, and the scenario can begin again if there are any."""
@@ -77,18 +72,10 @@ class EarlierWatches:
         sees_sql = observer.watch is not None and bool(observer.databases.servers)
         return is_own and session.may_restore and sees_sql and not (expects_jobs or has_results)
 
-    def _read_prompt_calls(self) -> set[str]:
-        with suppress(OSError, ValueError):
-            return set(self._prompt_calls.read_text("utf-8").split())
-        return set()
-
-    def _write_prompt_calls(self) -> None:
+    def _prompt_calls(self) -> list[str]:
         session = self._session
         entries = session.entries.values()
         slow = {each.call.name for each in entries if each.late.places or each.late.declared}
         prompt = {each.call.name for each in entries} - slow - set(session.skipped)
         # A job that follows no write reliably may belong to any call.
-        names = () if session.job_finder.unclaimed else sorted(prompt)
-        with suppress(OSError):
-            self._prompt_calls.parent.mkdir(parents=True, exist_ok=True)
-            write_whole(self._prompt_calls, "\n".join(names))
+        return [] if session.job_finder.unclaimed else sorted(prompt)

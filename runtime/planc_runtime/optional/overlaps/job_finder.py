@@ -76,6 +76,8 @@ class JobFinder:
     """A run without trials awaits no jobs."""
     unfollowed: Collection[str] = ()
     """The calls of which a replay knows that they have no job."""
+    prompt_on_first_stack: Callable[[], Collection[str]] = tuple
+    """Returns the same for a further stack, once the first has followed its writes."""
     may_hurry: bool = False
     """Whether one `LateWorkWatch` after the block may take the place of each write's window."""
     hurried: dict[Entry, float] = field(default_factory=dict)
@@ -115,6 +117,8 @@ class JobFinder:
             self.hurried[write] = recording.answered
             # Within the same second, the next call could not be seen to renew such a time.
             window = CLOCK_STEP if _has_whole_seconds(recording) else 0.0
+        elif write.call.name in self.prompt_on_first_stack():
+            window = CLOCK_STEP
         else:
             self._last_write, window = write, self.window_of(write)
         left = recording.answered + window - self.ledger.observer.now()

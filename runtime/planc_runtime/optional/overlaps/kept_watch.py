@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -25,6 +25,8 @@ class IdleWatch(NamedTuple):
 class Watched(NamedTuple):
     needs_closer_look: bool
     idle: IdleWatch | None = None
+    prompt_calls: Sequence[str] = ()
+    """The names of the calls without a job."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +39,9 @@ class KeptWatch:
         with suppress(OSError, ValueError, TypeError, KeyError):
             data = json.loads(self.file.read_bytes())
             idle = _idle_watch(data["idle"]) if data["idle"] else None
-            return Watched(bool(data["needs_closer_look"]), idle)
+            return Watched(
+                bool(data["needs_closer_look"]), idle, list(map(str, data["prompt_calls"]))
+            )
         return None
 
     def idle_watch(self) -> IdleWatch | None:
@@ -45,14 +49,18 @@ class KeptWatch:
         return watched.idle if watched else None
 
     def has_seen_nothing(self) -> bool:
-        return self.read() == Watched(needs_closer_look=False)
+        watched = self.read()
+        return watched is not None and not watched.needs_closer_look
+
+    def prompt_calls(self) -> Sequence[str]:
+        watched = self.read()
+        return watched.prompt_calls if watched else ()
 
     def write(self, watched: Watched) -> None:
         idle = _data_of(watched.idle) if watched.idle else None
         with suppress(OSError):
             self.file.parent.mkdir(parents=True, exist_ok=True)
-            text = json.dumps({"needs_closer_look": watched.needs_closer_look, "idle": idle})
-            write_whole(self.file, text)
+            write_whole(self.file, json.dumps(watched._asdict() | {"idle": idle}))
 
 
 def _data_of(watch: IdleWatch) -> dict[str, object]:

@@ -74,3 +74,12 @@ def test_a_damaged_file_is_ignored(kept, text):
     kept.file.write_text(text)
 
     assert kept.read() is None
+
+
+def test_a_further_stack_does_not_follow_a_call_that_had_no_job_on_the_first(service, kept):
+    kept.write(Watched(needs_closer_look=True, prompt_calls=["shop.order"]))
+    service.job_finder.prompt_on_first_stack = kept.prompt_calls
+
+    asyncio.run(service.with_job_found(None))
+
+    assert service.time < 1.5
