@@ -228,7 +228,9 @@ class JobFinder:
         return {kind.cluster for kind in (*of_request, *write.late.commits)}
 
     async def _watch_idle_if_needed(self, quiet: float = 0.0) -> None:
-        if self._has_watched_idle or not self._late_parts(PeriodicWrites()):
+        # A run that follows fewer writes may be too short for the timers of an earlier one.
+        has_timers = (known := self.earlier_watch()) is not None and known.periodic_writes.places
+        if self._has_watched_idle or not (has_timers or self._late_parts(PeriodicWrites())):
             return
         began, self.needs_closer_look = self.ledger.observer.now(), True
         if self._fitting_watch() is None:

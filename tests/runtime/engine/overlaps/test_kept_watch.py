@@ -83,3 +83,13 @@ def test_a_further_stack_does_not_follow_a_call_that_had_no_job_on_the_first(ser
     asyncio.run(service.with_job_found(None))
 
     assert service.time < 1.5
+
+
+def test_a_run_that_is_too_short_for_a_timer_still_learns_of_it(run, kept, monkeypatch):
+    timed, service = run(HEARTBEAT).observer.relevance.timed, Service()
+    monkeypatch.setattr(asyncio, "sleep", service.sleep)
+    service.job_finder.earlier_watch = kept.idle_watch
+
+    asyncio.run(service.with_job_found(None))
+
+    assert service.observer.relevance.timed == timed
