@@ -1,0 +1,29 @@
+"""The node at which final reads begin if the followers of a cluster refuse all requests.
+
+A final read waits 15 s for a node that refuses it, because that node may be starting, and may then
+show that it has lost data. A follower that refuses by design would only use up that time.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from math import inf
+
+from planc_runtime.clients.spec import Endpoint
+from planc_runtime.history.operation import Operation
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.results.summary import FaultSummary
+
+
+def leader_if_followers_refuse(
+    load: Iterable[Operation], endpoints: Sequence[Endpoint], faults: Iterable[FaultSummary]
+) -> str | None:
+    """Return the leader if one node served a load before its first fault, and others refused it."""
+    first_fault = min((each.start for each in faults), default=inf)
+    early = [each for each in load if each.completed is not None and each.completed < first_fault]
+    serving = {each.node for each in early if each.outcome is Outcome.OK}
+    refusing = {each.node for each in early if each.reply_class is ReplyClass.ERROR}
+    if len(serving) != 1 or not refusing - serving:
+        return None
+    return next((each.node for each in endpoints if each.leads and each.leads()), None)
