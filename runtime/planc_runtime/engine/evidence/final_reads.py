@@ -29,6 +29,7 @@ from planc_runtime.engine.evidence.key_reader import (
     RetryTime,
     keyed_read,
 )
+from planc_runtime.engine.evidence.refusing_followers import leader_if_followers_refuse
 from planc_runtime.engine.loads.key_reservation_policy import (
     ReservedKeys,
     is_reserved,
@@ -97,14 +98,23 @@ class FinalReads:
                 continue
             written, first = self._written(workload), len(self.oplog.history)
             optional = self._never_acknowledged(workload, written)
+            server = probe.node or self._known_server(workload, reader)
             for node in [each.node for each in reader.endpoints] if each_node else [None]:
-                await reader.beginning_at(probe.node).read(written, node, optional=optional)
+                await reader.beginning_at(server).read(written, node, optional=optional)
             if EVERY_REPLICA in self.config.declaration.all_tags and not each_node:
                 reference = self.oplog.history.operations[first:]
                 reasons += await self._read_each_replica(reader, reference)
             if not probe.read_back:
                 self._void_reserved_reads(workload)
         return reasons[0] if reasons else None
+
+    def _known_server(self, workload: Workload, reader: KeyReader) -> str | None:
+        """A simulation waits for free, and its seeds must keep their histories."""
+        if not self.world.real_time:
+            return None
+        load = self.oplog.history.of_workload(workload.name)
+        faults = (each.record for each in self.faults.all)
+        return leader_if_followers_refuse(load, reader.endpoints, faults)
 
     def _has_nothing_to_lose(self, workload: Workload) -> bool:
         """Earlier simulators read back no call beside such a load, and keep their histories."""
