@@ -351,7 +351,8 @@ def _how_little(stats: HuntStats) -> str:
     if 2 * left > known or 2 * untraced > len(stats.points):
         total = f"at least {known}" if untraced else known
         parts.append(f"{known - left} of {total} trials at points" if known else "no failure point")
-    return f", but the hunt has tried little: {' and '.join(parts)}" if parts else ""
+    listed = " and ".join(filter(None, [", ".join(parts[:-1]), *parts[-1:]]))
+    return f", but the hunt has tried little: {listed}" if parts else ""
 
 
 def markdown_report(
