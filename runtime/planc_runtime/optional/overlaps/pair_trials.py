@@ -34,6 +34,7 @@ from planc_runtime.optional.overlaps.points import (
     cached_reads,
     holds,
     last_commit,
+    reads_before_change,
     tables_of,
 )
 from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
@@ -155,9 +156,10 @@ class Pair:
     def _plan(
         self, traces: Sequence[Sequence[SqlStatement]], with_locks: Iterable[Trial] = ()
     ) -> list[Trial]:
-        trials = []
+        trials, is_aimed = [], False
         for first in self._directions():
             own, other = self._writes[first].entry, self._writes[1 - first].entry
+            is_aimed |= reads_before_change(traces[first], own, other)
             turns, by_group = Counter[Tier](), Counter[tuple[str, bool]]()
             workers = self._workers_in(traces[first], own) if self._serial else set()
             for tier, point in holds(traces[first], own, other):
@@ -186,9 +188,12 @@ class Pair:
                 trials += (Trial(Method.HOLD, rank, e, first) for e in last_commit(traces[first]))
         trials.sort(key=lambda each: each.rank)
         trials += with_locks
+        if self._distance is not Distance.SAME_ROWS:
+            # A doubtful read is enough here, or chance would take the place of further holds.
+            is_aimed = any(each.rank.tier is Tier.AFTER_READ for each in trials)
         if not all(traces):
             trials += self._without_hold(self._rounds)
-        elif all(each.rank.tier is not Tier.AFTER_READ for each in trials):
+        elif not is_aimed:
             # The calls may still race in the service's memory, or inside an insertion.
             trials += self._without_hold(self._rounds // 4)
         best, *others = trials

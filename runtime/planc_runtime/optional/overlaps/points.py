@@ -73,6 +73,16 @@ def holds(statements: Sequence[SqlStatement], own: Entry, other: Entry) -> list[
     return sorted(found, key=lambda each: each[0])
 
 
+def reads_before_change(statements: Sequence[SqlStatement], own: Entry, other: Entry) -> bool:
+    """Return whether a hold follows a read that is known to use a table of the other call.
+
+    A query that names no table does not count. It may only set up a new connection, which a call
+    needs in one run and not in the next.
+    """
+    known = [each for each in statements if each.sql or each.changes or each.is_embedded]
+    return any(tier is Tier.AFTER_READ for tier, _ in holds(known, own, other))
+
+
 def _distinct_holds(points: Sequence[Point], own: Entry, other: Entry) -> list[tuple[Tier, Point]]:
     """Two holds are equivalent unless a conflicting statement or a commit lies between them."""
     changed, seen = tables_of(other), tables_seen(other, tables_of(own))

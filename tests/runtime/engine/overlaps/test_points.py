@@ -5,7 +5,12 @@ from types import SimpleNamespace
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.changes import Aspect, Place
-from planc_runtime.optional.overlaps.points import commits_of_records, holds, points_of
+from planc_runtime.optional.overlaps.points import (
+    commits_of_records,
+    holds,
+    points_of,
+    reads_before_change,
+)
 
 
 def write_with(*texts):
@@ -22,6 +27,14 @@ def test_holds_without_a_conflict_between_them_are_one():
     labels = [point.statement.label for _, point in holds(write.trace, write, write)]
 
     assert labels == ["UPDATE c", "UPDATE jars"]
+
+
+def test_the_first_query_of_a_new_connection_is_no_read_before_a_change():
+    blind = write_with("", "BEGIN", "UPDATE jars", "COMMIT")
+    careful = write_with("", "SELECT jars", "UPDATE jars", "COMMIT")
+
+    assert not reads_before_change(blind.trace, blind, blind)
+    assert reads_before_change(careful.trace, careful, careful)
 
 
 def test_the_commit_of_a_record_differs_from_that_of_a_cache():
