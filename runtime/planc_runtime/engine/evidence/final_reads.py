@@ -112,7 +112,10 @@ class FinalReads:
         """A simulation waits for free, and its seeds must keep their histories."""
         if not self.world.real_time:
             return None
-        load = self.oplog.history.of_workload(workload.name)
+        # The only client of a short load may never have asked a follower, but another load has.
+        names = {e.name for e in self.phases.workloads if e.client is workload.client}
+        own = (each for each in self.oplog.history if each.workload in names)
+        load = (each for each in own if each.cluster in (None, workload.on.name))
         faults = (each.record for each in self.faults.all)
         return leader_if_followers_refuse(load, reader.endpoints, faults)
 
