@@ -42,8 +42,8 @@ def test_nothing_is_promised_without_a_majority(tmp_path, fault):
 
 def test_a_load_that_ends_between_two_observations_keeps_the_promise(tmp_path):
     """The loads of a hunt's trials at failure points are that short."""
-    load = "clients 1\noperations 1\nmix write 100%"
-    summary = summary_of(tmp_path, "healthy", settings=MAJORITY, run="run traffic", load=load)
+    load, run = "clients 1\noperations 1\nmix read 100%", "wait 1010ms\nrun traffic"
+    summary = summary_of(tmp_path, "reads_alone", settings=MAJORITY, run=run, load=load)
 
     [result] = (each for each in summary.expectations if "majority" in each.text)
     assert result.result == "passed", result.measured
