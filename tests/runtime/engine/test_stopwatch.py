@@ -4,7 +4,7 @@ import asyncio
 
 from planc_runtime.engine.stopwatch import Stopwatch, announce, spending, spends
 from planc_runtime.results.progress_messages import Phase
-from planc_runtime.results.time_use import SLICES, TimeUse
+from planc_runtime.results.time_use import TimeUse
 
 
 class Clock:
@@ -46,7 +46,7 @@ def test_calls_that_overlap_count_until_the_last_one_ends():
 
 
 def test_the_timeline_has_the_share_of_each_slice():
-    use = TimeUse.of([("starting", 1.5), ("load", SLICES - 2), ("starting", 0.5)])
+    use = TimeUse.of([("starting", 1.5), ("load", 98), ("starting", 0.5)])
     starting, load = use.phases
-    assert (starting.seconds, starting.percents) == (2, {0: 100, 1: 50, SLICES - 1: 50})
-    assert load.percents == dict.fromkeys(range(1, SLICES), 100) | {1: 50, SLICES - 1: 50}
+    assert (starting.seconds, starting.percents) == (2, [100, 50, *[0] * 97, 50])
+    assert load.percents == [0, 50, *[100] * 97, 50]
