@@ -1,7 +1,7 @@
 """The one watch for jobs that serves all writes of a block which have not been followed.
 
 In the run in order, a job may hide inside a later request, or a later write may leave it nothing to
-do. The writes are therefore sent again in the opposite order. Each may send only the statements of
+do. The writes are therefore sent again in the opposite order. Each may send only the changes of
 its first run, and nothing else may name a table or call a mock until the watch ends.
 """
 
@@ -9,14 +9,14 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 
 from planc_runtime.engine.stopwatch import spends
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.changes import Place, change_between
 from planc_runtime.optional.overlaps.job_finder import LONGEST_DELAY, NeedsCloserLook
-from planc_runtime.optional.overlaps.ledger import POLL_WITHOUT_COMMITS
+from planc_runtime.optional.overlaps.ledger import POLL_WITHOUT_COMMITS, Kind
 from planc_runtime.optional.overlaps.session import RestoreFailed, Session
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Entry, Start
@@ -73,6 +73,13 @@ class LateWorkWatch:
     def _is_quiet(self) -> bool:
         return not (self._statements or self.session.ledger.observer.effects.count() - self._sent)
 
+    def _further_statements(self, own: Sequence[SqlStatement], write: Entry) -> Counter[Kind]:
+        """A query on the request's own connection is no job. It may fill a process's cache."""
+        kinds_of = self.session.ledger.kinds_of
+        known = kinds_of(write.statements)
+        connections = {each.connection for each in own if kinds_of([each]) & known}
+        return kinds_of(e for e in own if e.changes or e.connection not in connections) - known
+
     async def _repeat(self, write: Entry) -> None:
         session, ledger = self.session, self.session.ledger
         observer = ledger.observer
@@ -85,7 +92,7 @@ class LateWorkWatch:
         own = [each for each in self._statements if began <= each.time <= answered]
         self._statements = [each for each in self._statements if each not in own]
         self._sent = observer.effects.count()
-        further_sql = ledger.kinds_of(own) - ledger.kinds_of(write.statements)
+        further_sql = self._further_statements(own, write)
         further_requests = self._sent - stage.sent - write.sent
         if has_late_request or further_sql or further_requests or not is_acknowledged:
             raise NeedsCloserLook

@@ -40,7 +40,8 @@ class Block:
             return AsyncMock()
 
         service.log, service.hold, service.blind_spots = log_and_offer, hold, ()
-        service.sender, self.job_finder.may_hurry = "web", True
+        self.job_finder.may_hurry, self.queries = True, []
+        service.sender = "web2"  # It is another connection of the cluster that gets the calls.
 
     def last_stage(self):
         return Mock(contents=self.service.tables)
@@ -56,6 +57,8 @@ class Block:
 
     async def is_acknowledged(self, _stage, write):
         await self.service.sleep(REQUEST)
+        for sql in self.queries:
+            sent_by("web", lambda service, sql=sql: service.log(sql))(self.service)
         sent_by("web", insert("orders", item="tea"))(self.service)
         if self._job and write.position == self._position:
             self.service.after(self._delay, self._job)
@@ -107,6 +110,15 @@ def test_the_last_write_keeps_its_longer_window(service):
 
 def test_the_ping_of_a_pool_is_no_sign(service):
     assert not Block(service, lambda _: service.log("SELECT 1"), 1.0).has_sign_of_job()
+
+
+def test_a_query_that_only_the_repetition_sends_is_no_sign(service):
+    asyncio.run((block := Block(service)).run_in_order())
+    block.queries = ["SELECT * from totals"]
+
+    asyncio.run(LateWorkWatch(block).run())
+
+    block.finish.assert_awaited_once()
 
 
 def test_a_write_that_cannot_be_repeated_needs_its_own_window(service):
