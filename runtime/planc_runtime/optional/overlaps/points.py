@@ -39,7 +39,9 @@ class Point(NamedTuple):
 
         def is_wanted(statement: SqlStatement) -> bool:
             nonlocal seen, is_counting
-            if statement.sender in self.other_senders:
+            # The request may have gone to another replica than in the first run.
+            may_be_request = not is_counting and statement.sender != self.statement.sender
+            if statement.sender in self.other_senders or may_be_request:
                 is_counting |= statement.commits
                 return False
             seen += is_counting and statement.label == self.statement.label
