@@ -7,7 +7,7 @@ from math import inf
 import pytest
 
 from planc_runtime.checkers.measures import Measurement
-from planc_runtime.checkers.measures.interval_comparison import Bounds, decide
+from planc_runtime.checkers.measures.interval_comparison import decide
 from planc_runtime.engine.verdicts.measure_checks import _verdict
 from planc_runtime.plan.expectations import Measure
 
