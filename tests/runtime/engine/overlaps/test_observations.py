@@ -154,16 +154,19 @@ def test_an_interrupt_keeps_the_findings_so_far(monkeypatch):
 
 
 @pytest.mark.parametrize(("polls_in_first_run", "polls_in_trial"), [(0, 1), (2, 0)])
-def test_a_worker_is_held_at_the_poll_that_finds_the_job(polls_in_first_run, polls_in_trial):
-    def trace(polls):
-        senders = [*["worker"] * polls, "web", "worker"]
+@pytest.mark.parametrize("replica", ["web", "web2"])
+def test_a_worker_is_held_at_the_poll_that_finds_the_job(
+    polls_in_first_run, polls_in_trial, replica
+):
+    def trace(polls, server="web"):
+        senders = [*["worker"] * polls, server, "worker"]
         return [
-            Mock(sender=sender, label=sender, commits=sender == "web", time=time)
+            Mock(sender=sender, label=sender, commits=sender == server, time=time)
             for time, sender in enumerate(senders)
         ]
 
     *_, point = points_of(first_run := trace(polls_in_first_run))
-    *earlier, last = map(point.of_job(first_run).matcher(), trace(polls_in_trial))
+    *earlier, last = map(point.of_job(first_run).matcher(), trace(polls_in_trial, replica))
 
     assert last
     assert not any(earlier)
