@@ -67,6 +67,8 @@ class MadeUpReplay:
         attempt = partial(self._attempt, request, values)
         if (refusal := attempt(())) is None:
             return None
+        if self._drop_foreign_effects(request, values, refusal) and attempt(()) is None:
+            return None
         for kept in dict.fromkeys(filter(None, self._more_and_more(values, new, refusal))):
             if (latest := attempt(kept)) is None:
                 return self._keep_fewest(values, kept, attempt, refusal)
@@ -83,6 +85,27 @@ class MadeUpReplay:
         # Not even the recorded values repeat the reference, in which a job may have taken part.
         request.page, request.effect = None, frozenset()
         return self._replay(request, values, new)
+
+    def _drop_foreign_effects(self, request: Request, values: Values, refusal: Refusal) -> bool:
+        """Return whether the job of an earlier write has run during the reference of this one.
+
+        No value can repeat that effect, so the search would keep some by chance, as secrets.
+        """
+        player, now, earlier = self._player, refusal.page, request.page
+        is_answered = now and earlier and now.status == earlier.status
+        has_several = len({touch.table for touch in request.effect}) > 1
+        if not (self._start and is_answered and has_several and player.has_workers()):
+            return False
+        player.return_to(self._before)
+        player.await_late_work()
+        player.send_all(player.token_pages(request))
+        idle = player.now()
+        self._values.choose(values, values.keys() - self._values.made_up_in(self._done).keys())
+        if player.send(request) is not None:
+            return False
+        reference = request.effect
+        request.effect = reference & player.effect_since(idle) or reference
+        return request.effect != reference
 
     def _more_and_more(
         self, values: Values, new: Sequence[str], refusal: Refusal

@@ -64,6 +64,12 @@ class Player:
     def effect_since(self, moment: Moment) -> Effect:
         return self._stack.effect(moment.state, self._stack.save())
 
+    def has_workers(self) -> bool:
+        return self._stack.stores(sorted(self.cookies)).has_workers
+
+    def await_late_work(self) -> None:
+        self._stack.await_late_work()
+
     def send(self, request: Request) -> Refusal | None:
         """Return None if the response says what the recorded one said."""
         step = request.step
