@@ -89,7 +89,7 @@ class MadeUpReplay:
     def _drop_foreign_effects(self, request: Request, values: Values, refusal: Refusal) -> bool:
         """Return whether the job of an earlier write has run during the reference of this one.
 
-        No value can repeat that effect, so the search would keep some by chance, as secrets.
+        No value can repeat that effect, so the search would keep some at random, as secrets.
         """
         player, now, earlier = self._player, refusal.page, request.page
         is_answered = now and earlier and now.status == earlier.status
