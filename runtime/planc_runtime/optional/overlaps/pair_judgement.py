@@ -68,7 +68,7 @@ class PairJudge:
         judge = await self._for_requests(alarm.run, writes)
         references = dict(zip(alarm.references, judge.references[-1][2:], strict=True))
         alarm = replace(alarm, run=replace(alarm.run, writes=writes), references=references)
-        # A cache now has the answers of the last serial run, so its staleness means nothing.
+        # A cache now has the answers of the last serial run, so a stale answer means nothing.
         again = await judge._alarms(alarm, were_apart=were_apart)
         again = [each for each in again if each.kind is not Harm.STALE_READ]
         return (of_reads + again) or [replace(alarm, kind=Excuse.OTHER_REQUESTS)]
