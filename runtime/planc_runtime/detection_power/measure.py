@@ -22,7 +22,6 @@ from planc_runtime.detection_power.anomaly_types import (
 from planc_runtime.detection_power.fast_consistency_checks import not_linearizable, not_sequential
 from planc_runtime.detection_power.generator_registry import InjectionMethod, method_of
 from planc_runtime.detection_power.history_prefixes import prefix_until
-from planc_runtime.detection_power.inconclusive_reasons import reason_of
 from planc_runtime.history import History, Result, Verdict
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation_kinds import whole_flows
@@ -65,6 +64,8 @@ def with_power(
         return verdict  # Every owed message is checked, and a run without one is inconclusive.
     method = method_of(name, history, options)
     if method is not None and (untested := verdict.data.get(UNTESTED)):
+        from planc_runtime.detection_power.inconclusive_reasons import reason_of
+
         reason = reason_of(history, method.no_position)
         summary = untested if isinstance(untested, str) else verdict.measured
         return replace(verdict, measured=f"{summary}, which is inconclusive: {reason}")
@@ -78,6 +79,8 @@ def with_power(
     data = {**verdict.data, KEY: power.data()}
     if power.detected:
         return replace(verdict, measured=f"{verdict.measured}; {power}", data=data)
+    from planc_runtime.detection_power.inconclusive_reasons import reason_of
+
     reason = str(power) if power.injected else reason_of(history, method.no_position)
     measured = f"{verdict.measured}, which is inconclusive: {reason}"
     kind = ResultKind.CHECK if power.injected else ResultKind.VACUOUS

@@ -25,7 +25,6 @@ from planc_runtime.engine.state.failed_systems import remember_failure
 from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.summary.early_endings import record_failed_clean_up
 from planc_runtime.engine.summary.initial_summary import initial_summary
-from planc_runtime.engine.summary.joint_summary import join
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.errors import NotSupported
 from planc_runtime.history.verdict import Result
@@ -125,6 +124,8 @@ def _joined(
         _leaves_checks_open(first, runs, config) and _is_unsettled(first.summary, Doubt.LEFT_OPEN)
     ):
         return first.summary, [first]
+    from planc_runtime.engine.summary.joint_summary import join
+
     set_aside(folder, Run.STRESS, alias_of(folder, options))
     config = first.with_failures(config)
     second = run_once(config, parameters, new_summary())

@@ -7,7 +7,7 @@ from random import Random
 
 from planc_runtime.backend_support.fault_handles import CallbackHandle
 from planc_runtime.errors import NotSupported
-from planc_runtime.faults import hook_faults, host_faults, link_faults, pod_faults, process_faults
+from planc_runtime.faults import hook_faults, link_faults, pod_faults, process_faults
 from planc_runtime.faults.capability_checks import needed_by, require
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
 from planc_runtime.faults.reply_cuts import begin_cuts
@@ -63,8 +63,10 @@ async def _apply(
                 nodes, partial(process_faults.signal, topology=topology, name=name)
             )
         case "lose_unsynced":
+            from planc_runtime.faults.host_faults import choose_outcome
+
             pattern = targets.amounts.get("pattern")
-            chosen = host_faults.choose_outcome(fault.kind, targets.amounts, topology, rng)
+            chosen = choose_outcome(fault.kind, targets.amounts, topology, rng)
             return await process_faults.on_each(
                 nodes, lambda node: process_faults.lose_unsynced(node, topology, pattern, chosen)
             )
@@ -84,9 +86,10 @@ async def _apply(
             return await link_faults.impair(fault, targets, topology, rng)
         case kind if FAULTS[kind].category == "byzantine":
             return await _apply_byzantine_fault(fault, targets, topology, rng)
+    from planc_runtime.faults.host_faults import apply_host_fault
+
     return [
-        await host_faults.apply_host_fault(fault.kind, node, targets.amounts, topology, rng)
-        for node in nodes
+        await apply_host_fault(fault.kind, node, targets.amounts, topology, rng) for node in nodes
     ]
 
 

@@ -8,7 +8,6 @@ from typing import Any
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
 from planc_runtime.checkers.linearizable.call_record import Call
-from planc_runtime.checkers.linearizable.earliest_violation import calls_until, earliest_violation
 from planc_runtime.checkers.linearizable.fastpath.check import ProvenObjects, run_fast_path
 from planc_runtime.checkers.linearizable.minimize import violation_of
 from planc_runtime.checkers.linearizable.models import Model, ModelFailed
@@ -67,6 +66,10 @@ def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget
             return inconclusive(_WANTED, str(error))
         if isinstance(result, Violation):
             if not options.get(ANY_VIOLATION):
+                from planc_runtime.checkers.linearizable.earliest_violation import (
+                    earliest_violation,
+                )
+
                 result = earliest_violation(model, calls, result, budget)
                 model, result = _earliest_of_all(model, result, unchecked, budget)
             return _failure(model, result, history)
@@ -93,6 +96,11 @@ def _earliest_of_all(
     model: Model, found: Violation, others: Iterable[tuple[Model, list[Call]]], budget: Budget
 ) -> tuple[Model, Violation]:
     """Return the violation of another object if that one gave a wrong answer sooner."""
+    from planc_runtime.checkers.linearizable.earliest_violation import (
+        calls_until,
+        earliest_violation,
+    )
+
     for other, calls in others:
         assert found.culprit is not None
         if not (earlier := calls_until(other, calls, found.culprit.end)):

@@ -9,7 +9,6 @@ from typing import Any
 
 from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.container_models import Element, Set
-from planc_runtime.checkers.linearizable.initial_values import initial_calls, initial_value_error
 from planc_runtime.checkers.linearizable.model_registry import MODELS, choose_model
 from planc_runtime.checkers.linearizable.models import Custom, Model
 from planc_runtime.checkers.linearizable.operation_keys import key_of
@@ -53,6 +52,11 @@ def partition_history(
             objects.setdefault((model.name, name), (model, []))[1].append(call)
     first = options.get("initial")
     if first is not None:
+        from planc_runtime.checkers.linearizable.initial_values import (
+            initial_calls,
+            initial_value_error,
+        )
+
         for model, calls in objects.values():
             if isinstance(model, Custom):
                 continue

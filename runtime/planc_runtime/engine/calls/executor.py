@@ -23,14 +23,12 @@ from planc_runtime.clients.exchange_text import content_of, exchange_of, step_ex
 from planc_runtime.clients.flow_steps import flow_steps
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.http_encoder import InvalidRequest
-from planc_runtime.clients.http_step_client import send
 from planc_runtime.clients.spec import Command, OperationSpec
 from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.clients.tcp_connection import host_port
 from planc_runtime.clients.tls.errors import failure_text
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.calls.default_cluster import DefaultCluster
-from planc_runtime.engine.calls.form_submission import is_submitted
 from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES, FAILOVER, wait_for_nodes
 from planc_runtime.engine.clients.call_recording import log_call, record_call, track_call
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
@@ -140,7 +138,11 @@ class CallExecutor:
                 await self.as_tester(connection.prepare(), host)
         values = await self._values(args)
         reply = await self._step(client, operation, values, on, origin, location)
-        if must and not (reply.succeeded or is_submitted(client.operations[operation], reply)):
+        if must and not reply.succeeded:
+            from planc_runtime.engine.calls.form_submission import is_submitted
+
+            if is_submitted(client.operations[operation], reply):
+                return reply
             is_missing = is_not_found(client, operation, reply)
             if is_missing and self.absent_keys.may_be_absent(client, operation, values):
                 self.absent_keys.excuse(client, operation, reply)
@@ -349,6 +351,8 @@ class CallExecutor:
         certificates = self.certificates
         tls = certificates.anonymous() if certificates.wanted() else None
         request_line = f"{request.method} {request.path}"
+        from planc_runtime.clients.http_step_client import send
+
         target, cuts = self._node_at(request.path), self.topology.watched_cuts()
         node = target.display_name if target else ""
 

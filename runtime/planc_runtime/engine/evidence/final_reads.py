@@ -29,7 +29,6 @@ from planc_runtime.engine.evidence.key_reader import (
     RetryTime,
     keyed_read,
 )
-from planc_runtime.engine.evidence.refusing_followers import leader_if_followers_refuse
 from planc_runtime.engine.loads.key_reservation_policy import (
     ReservedKeys,
     is_reserved,
@@ -112,6 +111,8 @@ class FinalReads:
         """A simulation waits for free, and its seeds must keep their histories."""
         if not self.world.real_time:
             return None
+        from planc_runtime.engine.evidence.refusing_followers import leader_if_followers_refuse
+
         # The only client of a short load may never have asked a follower, but another load has.
         names = {e.name for e in self.phases.workloads if e.client is workload.client}
         own = (each for each in self.oplog.history if each.workload in names)

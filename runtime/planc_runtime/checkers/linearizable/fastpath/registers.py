@@ -13,7 +13,7 @@ from collections.abc import Collection, Hashable, Iterable, Sequence
 from itertools import pairwise
 from math import inf
 from operator import itemgetter
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.linearizable.fastpath.opcodes import (
@@ -26,9 +26,11 @@ from planc_runtime.checkers.linearizable.fastpath.opcodes import (
     WRITE,
     NotApplicable,
 )
-from planc_runtime.checkers.linearizable.fastpath.quiescence import Step, walks_through
 from planc_runtime.checkers.linearizable.fastpath.result import FastPathResult, build_result
 from planc_runtime.history import Operation, Outcome
+
+if TYPE_CHECKING:
+    from planc_runtime.checkers.linearizable.fastpath.quiescence import Step
 
 END, START, WROTE = range(3)
 """The fields of a cluster: its earliest end, its latest start, and the start of its write, which is
@@ -170,6 +172,10 @@ def _walked(
     operations: Iterable[Operation], keys: Collection[Hashable], numbered: bool
 ) -> set[Hashable]:
     """Return those of the keys that the quiescence walk proves linearizable."""
+    if not keys:
+        return set()
+    from planc_runtime.checkers.linearizable.fastpath.quiescence import walks_through
+
     steps: dict[Hashable, list[Step]] = {key: [] for key in keys}
     certain, failed = Outcome.OK, Outcome.FAIL
     if steps:
