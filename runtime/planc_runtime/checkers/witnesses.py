@@ -54,4 +54,17 @@ def at_edge_of_loss(
     last = next((each for each in reversed(lost) if each.invoked <= resumed), first)
     chosen = first if any(each < first.invoked for each in times) else last
     span, until = (first.invoked, last.invoked), min(seen, resumed + pending)
-    return chosen, replace(witness_of(chosen, lost), span=span, until=until, is_loss=True)
+    since = last_known_good(times, chosen.invoked)
+    witness = replace(witness_of(chosen, lost), span=span, since=since, until=until, is_loss=True)
+    return chosen, witness
+
+
+def last_known_good(kept: Iterable[float], lost: float) -> float:
+    """Return the time from which a fault may have caused a loss, given the operations' start times.
+
+    An acknowledgement does not show that a write arrived everywhere, so that is the time of the
+    last earlier one that did. If only later ones were kept, the data was erased after the lost one.
+    If none was kept, any fault of the run may be the cause.
+    """
+    times = list(kept)
+    return max((each for each in times if each < lost), default=lost if times else 0.0)

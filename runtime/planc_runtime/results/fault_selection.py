@@ -41,7 +41,11 @@ def overlapping(faults: Faults, start: float, end: float) -> list[FaultSummary]:
 
 def between_answers(witness: Witness, faults: Faults) -> list[FaultSummary]:
     """Return the faults between the last right answer and the first wrong one."""
-    return overlapping(faults, witness.right_at, witness.wrong_at)
+    between = overlapping(faults, witness.right_at, witness.wrong_at)
+    if between and witness.is_loss and witness.since is None:
+        # Nothing shows that the node was still up to date when the write was sent.
+        return overlapping(faults, witness.sent - _NEAR, witness.wrong_at)
+    return between
 
 
 def suspects(witness: Witness, faults: Faults) -> list[FaultSummary]:
@@ -55,6 +59,7 @@ def suspects(witness: Witness, faults: Faults) -> list[FaultSummary]:
     likely = [each for each in between if each.start <= until] or between
     answered = witness.answered or witness.sent
     chosen = [
+        *overlapping(likely, witness.right_at, witness.right_at + _NEAR)[:1],
         *[each for each in likely if each.start <= answered][-2:],
         *[each for each in likely if each.start > answered][:1],
         # A pause or a partition only lets work pile up. What loses it is the crash that follows.

@@ -13,6 +13,7 @@ from planc_runtime.checkers.account.builder import with_account
 from planc_runtime.checkers.account.replicas import find_write, replicas_of
 from planc_runtime.checkers.linearizable.models import Register
 from planc_runtime.history import History, Operation, Outcome, Result
+from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.failure_text import evidence_rows
 from planc_runtime.results.story_builder import story_of
@@ -126,6 +127,60 @@ def test_a_replica_may_stop_long_before_the_write_that_a_client_misses() -> None
     assert named(rows) == [10, 20]
 
 
+@pytest.mark.parametrize("check", ["linearizable", LOST])
+@pytest.mark.parametrize(("last_received", "suspects"), [(9, [10, 20]), (11.2, [20])])
+def test_a_fault_after_the_last_write_that_a_stale_node_has_is_a_suspect(
+    check: str, last_received: float, suspects: list[float]
+) -> None:
+    rows = account(
+        check,
+        at(last_received, "write", "a", 1),
+        at(11.4, "read", "a", on="n3", value=1),
+        at(11.5, "write", "b", 2),
+        *(at(25, "final_read", "a", on=node, value=1) for node in NODES),
+        *(at(26, "final_read", "b", on=node, value=None if node == "n3" else 2) for node in NODES),
+    )
+
+    assert named(rows) == suspects
+
+
+def test_a_write_that_a_node_received_only_when_it_caught_up_clears_no_fault() -> None:
+    rows = account(
+        "linearizable",
+        at(8, "write", "a", 1),
+        at(9, "read", "a", on="n3", value=1),
+        at(12, "write", "a", 2),
+        at(13, "write", "b", 3),
+        at(25, "read", "b", on="n3"),
+        at(40, "final_read", "a", on="n3", value=2),
+        at(41, "final_read", "b", on="n3", value=3),
+    )
+
+    assert named(rows) == [10, 20]
+
+
+def test_no_fault_is_cleared_for_a_node_that_has_nothing() -> None:
+    writes = [at(time, "write", "x", time) for time in (1, 15, 25)]
+
+    rows = account(LOST, *writes, at(28, "final_read", "x", on="n3"))
+
+    assert named(rows) == [10, 20]
+
+
+def test_a_fault_after_the_last_delivered_message_is_a_suspect() -> None:
+    sent = [at(time, "enqueue", "q", time) for time in (9, 12)]
+    taken = [at(25, "dequeue", "q", value=9), at(26, "dequeue", "q")]
+
+    assert named(account("at-least-once", *sent, *taken)) == [10, 20]
+
+
+def test_an_account_that_knows_of_no_earlier_write_names_a_fault_just_before_its_own() -> None:
+    stored = Witness("write(x, 1)", "n1", 11.2, 11.3, "acknowledged", read_at=25, is_loss=True)
+    failure = ExpectationSummary(line="a.plan:1", text=LOST, result=Result.FAILED, witness=stored)
+
+    assert [each.start for each in story_of(failure, FAULTS).faults] == [10, 20]
+
+
 def test_the_lag_of_a_replica_is_not_taken_for_the_loss() -> None:
     rows = account(
         LOST,
@@ -193,8 +248,8 @@ def test_a_client_that_never_reads_what_it_wrote_is_suspected() -> None:
 
 
 def test_the_first_of_the_lost_messages_is_shown() -> None:
-    sent = [at(time, "enqueue", "q", time) for time in (1, 19, 19.5, 22)]
-    taken = [at(40 + place, "dequeue", "q", value=each) for place, each in enumerate((1, 22, None))]
+    sent = [at(time, "enqueue", "q", time) for time in (15, 19, 19.5, 22)]
+    taken = [at(40 + turn, "dequeue", "q", value=each) for turn, each in enumerate((15, 22, None))]
 
     rows = account("at-least-once", *sent, *taken)
 

@@ -12,7 +12,7 @@ from planc_runtime.checkers.message_history_extraction import TAKES, channels
 from planc_runtime.checkers.operation_formatting import action, describe
 from planc_runtime.checkers.realtime_order import completion, invocation, precedes
 from planc_runtime.checkers.single_steps import as_single_steps
-from planc_runtime.checkers.witnesses import at_edge_of_loss, witness_of
+from planc_runtime.checkers.witnesses import at_edge_of_loss, last_known_good, witness_of
 from planc_runtime.history import History, Operation, Verdict
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.witness import Answer, Witness
@@ -25,6 +25,8 @@ _LAG = 1.0
 miss it for this many seconds before its answer counts as the first wrong one."""
 _SAMPLE = 20
 """So many values of a key show whether the client reads what it has written."""
+
+_Nodes = set[str | None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +89,7 @@ def _of_invalid_read(
         return None
     named = (each for each in miss.writes if each.index == against)
     write = next(named, None) or _at_edge(miss)
-    return _account(miss.data, write, miss.read, witness_of(write, miss.writes))
+    return _account(keys, miss.data, write, miss.read, witness_of(write, miss.writes))
 
 
 def _proven_miss(
@@ -123,11 +125,11 @@ def _of_lasting_loss(keys: Sequence[ExpectedData], proof: Collection[int | None]
         first = min(seen_early, key=lambda each: completion(each.read))
         write = _at_edge(first)
         # A node may have stopped taking writes well before the first one that a client missed.
-        witness = replace(witness_of(write, harmed), since=min(edge.invoked, write.invoked))
-        return _account(first.data, write, first.read, witness)
+        earliest = min(edge, write, key=invocation)
+        return _account(keys, first.data, write, first.read, witness_of(write, harmed), earliest)
     # All final reads see the same state, so their order says nothing about the order of the losses.
     data = lost[id(edge)][1].data
-    return _account(data, edge, _first_wrong(data, edge, by_key[id(data)]), witness)
+    return _account(keys, data, edge, _first_wrong(data, edge, by_key[id(data)]), witness)
 
 
 def _at_edge(miss: _Miss) -> Operation:
@@ -173,16 +175,26 @@ def _first_wrong(data: ExpectedData, write: Operation, misses: Sequence[_Miss]) 
     return final
 
 
-def _account(data: ExpectedData, write: Operation, wrong: Operation, witness: Witness) -> Witness:
-    right = _last_right(data, write, wrong)
+def _account(
+    keys: Sequence[ExpectedData],
+    data: ExpectedData,
+    write: Operation,
+    wrong: Operation,
+    witness: Witness,
+    first_missed: Operation | None = None,
+) -> Witness:
+    nodes = _nodes_without(data, write, wrong)
+    right = _last_right(data, write, wrong, nodes)
     # A node that still returns an old value was up to date at least until that was written.
     known = _held_before(data, wrong, write)
     if right is not None:
         known.append(right.invoked)
-    since = max(known, default=witness.since)
-    if witness.since is not None and not (right and data.shows(right, write)):
-        # The node never had this write, and may have missed one of another key much earlier.
-        since = min(witness.since, since or witness.since)
+    since = max(known, default=write.invoked)
+    if not (right and data.shows(right, write)):
+        # These nodes may never have had the write. A fault may have cut them off long before it,
+        # and their answers stayed right for as long as nothing was written.
+        held = _writes_held(keys, wrong, nodes, _finally_without(data, write) & nodes)
+        since = min(since, last_known_good(held, (first_missed or write).invoked))
     first = "" if wrong.f == "final_read" else ", the first wrong answer"
     is_bounded = witness.span is not None and witness.span[0] < witness.span[1]
     return replace(
@@ -197,17 +209,46 @@ def _account(data: ExpectedData, write: Operation, wrong: Operation, witness: Wi
     )
 
 
-def _last_right(data: ExpectedData, write: Operation, wrong: Operation) -> Operation | None:
+def _nodes_without(data: ExpectedData, write: Operation, wrong: Operation) -> _Nodes:
+    """Return the node of the wrong answer, and the others that lack the write from then on."""
+    since = [each for each in data.reads if completion(each) >= completion(wrong)]
+    healthy = {each.display_node for each in since if data.shows(each, write)}
+    lacking = {each.display_node for each in since if data.lacks(each, write)}
+    return (lacking - healthy) | {wrong.display_node}
+
+
+def _finally_without(data: ExpectedData, write: Operation) -> _Nodes:
+    last = {each.display_node: each for each in data.reads if each.f == "final_read"}
+    return {node for node, read in last.items() if data.lacks(read, write)}
+
+
+def _writes_held(
+    keys: Sequence[ExpectedData], wrong: Operation, nodes: _Nodes, never_recovered: _Nodes
+) -> Iterator[float]:
+    """Yield the start times of the writes, of any key, that nodes had at a wrong answer.
+
+    The final reads of a node that has caught up since also return the writes that it had missed.
+    """
+    for data in keys:
+        last = {
+            (read.display_node, read.f): read
+            for read in data.reads
+            if (read.display_node in nodes and read.invoked <= wrong.invoked)
+            or (read.display_node in never_recovered and read.f == "final_read")
+        }
+        for read in last.values():
+            yield from (each.invoked for each in data.changes if data.shows(read, each))
+
+
+def _last_right(
+    data: ExpectedData, write: Operation, wrong: Operation, nodes: _Nodes
+) -> Operation | None:
     """Return the last right answer of the nodes that lack the write.
 
     A right answer of a healthy replica says nothing about when another one fell behind.
     """
-    since = [each for each in data.reads if completion(each) >= completion(wrong)]
-    healthy = {each.display_node for each in since if data.shows(each, write)}
-    nodes = {each.display_node for each in since if data.lacks(each, write)} - healthy
     for read in reversed(data.reads):
-        is_own = read.display_node in nodes or read.display_node == wrong.display_node
-        if not (is_own and precedes(read, wrong)):
+        if not (read.display_node in nodes and precedes(read, wrong)):
             continue
         if data.shows(read, write) or not missed_by(data, read):
             # An empty key before its first write shows nothing about the node.
