@@ -18,10 +18,14 @@ from xml.etree.ElementTree import Element, SubElement
 
 from junit_xml import TestCase, TestSuite
 
+from planc_host.text_sanitizer import sanitize
 from planc_runtime.atomic_files import write_whole
+from planc_runtime.history.verdict import Concern
 from planc_runtime.report.model import PlanReport, ScenarioReport
 from planc_runtime.report.plain_text import describe, idle_faults, in_short
+from planc_runtime.results.account_rows import faults_in_brief
 from planc_runtime.results.detection_power import power_of
+from planc_runtime.results.failure_text import stories_of
 from planc_runtime.results.junit_xml_serializer import junit_document, suite_element
 from planc_runtime.results.manifest import DID_NOT_RUN, GATES_JUNIT
 from planc_runtime.results.part_verdicts import has_result_of_its_own, part_results
@@ -137,8 +141,18 @@ def _case(plan: PlanReport, summary: ScenarioSummary, name: str) -> TestCase:
         case ScenarioVerdict.ERROR | ScenarioVerdict.INTERRUPTED:
             case.add_error_info(reason, describe(summary), summary.verdict.value)
         case ScenarioVerdict.FAILED | ScenarioVerdict.INCONCLUSIVE:
-            case.add_failure_info(reason, describe(summary), summary.verdict.value)
+            message = "; ".join(filter(None, (reason, _faults_of_violation(summary))))
+            case.add_failure_info(message, describe(summary), summary.verdict.value)
     return case
+
+
+def _faults_of_violation(summary: ScenarioSummary) -> str:
+    """Many build servers show only the message, so it names the faults of wrong data too."""
+    if summary.verdict is ScenarioVerdict.FAILED:
+        for first in stories_of(summary)[:1]:
+            if first.story.witness or first.rounds[0].concern is Concern.SAFETY:
+                return sanitize(faults_in_brief(first.story))
+    return ""
 
 
 def _not_reached(plan: PlanReport, taken: set[str]) -> Iterator[TestCase]:

@@ -55,6 +55,23 @@ def _response(witness: Witness) -> str:
 # --- faults ---
 
 
+def needs_no_fault(story: Story) -> bool:
+    """Return whether an account's wrong answer came before the first fault of its run."""
+    return story.witness is not None and not story.faults
+
+
+def faults_in_brief(story: Story) -> str:
+    """Return the `fault` rows of a story as one clause."""
+    if needs_no_fault(story):
+        return "the symptom needs no fault"
+    named = [_with_period(each) for each in story.faults]
+    if story.witness and without_fault(story, story.witness):
+        return f"the symptom may need no fault; the last one before was {named[-1]}"
+    if story.other_faults:
+        named.append(f"and {story.other_faults:,} more")
+    return f"{'faults' if named[1:] else 'fault'}: {'; '.join(named)}" if named else ""
+
+
 def without_fault(story: Story, witness: Witness) -> str:
     """Say that no fault lies between the right answer and the wrong one, if that is so."""
     if not story.faults:
@@ -65,7 +82,7 @@ def without_fault(story: Story, witness: Witness) -> str:
     return ""
 
 
-def fault_text(fault: StoryFault, witness: Witness | None = None) -> str:
+def _with_period(fault: StoryFault) -> str:
     text = fault.text + (f" ({fault.count} times)" if fault.count > 1 else "")
     if fault.end is None:
         text += f" from {fault.start:.3f} s on"
@@ -73,6 +90,11 @@ def fault_text(fault: StoryFault, witness: Witness | None = None) -> str:
         text += f" at {fault.start:.3f} s"
     else:
         text += f" from {fault.start:.3f} to {fault.end:.3f} s"
+    return text
+
+
+def fault_text(fault: StoryFault, witness: Witness | None = None) -> str:
+    text = _with_period(fault)
     if witness and witness.answered is not None and fault.start >= witness.answered:
         text += f", {_duration(fault.start - witness.answered)} after the response"
     elif witness and fault.end is not None and fault.end < witness.sent:

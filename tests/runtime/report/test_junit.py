@@ -11,6 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from lxml import etree
 
+from planc_runtime.history.witness import Witness
 from planc_runtime.report import assemble, junit
 from planc_runtime.report.model import PlanReport, ScenarioReport
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
@@ -72,6 +73,29 @@ def test_inconclusive_is_a_failure_of_its_own_type() -> None:
     [failure] = root.iter("failure")
     assert failure.get("type") == "inconclusive"
     assert failure.get("message") == "a fault missed"
+
+
+@pytest.mark.parametrize(
+    ("starts", "words"),
+    [
+        ([5], "fault: crash n1 from 5.000 to 5.500 s"),
+        ([1, 5, 6], "faults: crash n1 from 5.000 to 5.500 s; crash n1 from 6.000 to 6.500 s"),
+        ([9], "the symptom needs no fault"),
+        (
+            [1],
+            "the symptom may need no fault; the last one before was crash n1 from 1.000 to 1.500 s",
+        ),
+    ],
+)
+def test_the_message_of_wrong_data_names_its_faults(starts: list[int], words: str) -> None:
+    witness = Witness("write(x, 1)", "n1", 4, 4.1, "acknowledged", since=4, read_at=8)
+    lost = {"line": "x.plan:9", "text": "expect it", "measured": "1 lost", "result": "failed"}
+    faults = [{"name": "crash n1", "start": e, "end": e + 0.5, "hold": "installed"} for e in starts]
+    failed = one(ScenarioVerdict.FAILED, expectations=[lost | {"witness": witness}], faults=faults)
+
+    [failure] = parse(junit.render(plan_of(failed))).iter("failure")
+
+    assert failure.get("message") == f"x.plan:9: expect it: 1 lost; {words}"
 
 
 def test_what_ran_several_times_has_several_names() -> None:
