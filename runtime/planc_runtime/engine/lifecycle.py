@@ -287,6 +287,8 @@ class Lifecycle:
             self.oplog.history.write_jsonl(path)
             links = session_links(self.oplog.history, self.outcome.phases.workloads)
             write_links(links, self.config.folder)
+        if self.replica_survey is not None:
+            self.replica_survey.store(self.config.folder)
         if not verdict_only:
             self.monitors.store(self.topology.nodes(), summary.faults)
 

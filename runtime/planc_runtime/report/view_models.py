@@ -191,6 +191,7 @@ _PLAN_FILES = (
 _SCENARIO_FILES = (
     ("summary.json", "summary"),
     ("history.jsonl", "history"),
+    ("replica-reads.jsonl", "last reads of the replicas"),
     ("events.jsonl", "events"),
     ("log.txt", "log of all nodes"),
     ("messages.jsonl", "messages between nodes"),

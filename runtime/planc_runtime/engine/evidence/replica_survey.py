@@ -1,17 +1,20 @@
 """The last reads of a failed scenario, which show what each replica holds of a missed write.
 
 They follow all checks and stay out of the history, so they change no verdict and no seed's run.
+They are stored in a file of their own, in the history's format.
 """
 
 from __future__ import annotations
 
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.evidence.key_reader import Arguments, KeyReader
+from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import PlancError
 from planc_runtime.history.history import History
@@ -22,6 +25,7 @@ from planc_runtime.history.witness import Replica, Witness
 if TYPE_CHECKING:
     from planc_runtime.results.summary import ExpectationSummary
 
+FILE_NAME = "replica-reads.jsonl"
 _SURVEYED = 3
 """The number of failures for which the replicas are read."""
 _RETRY = 2.0
@@ -31,6 +35,7 @@ _RETRY = 2.0
 @dataclass(frozen=True, slots=True)
 class ReplicaSurvey:
     final_reads: FinalReads
+    reads: list[Operation] = field(default_factory=list)
 
     async def complete_accounts(self) -> None:
         """Add the replicas to the account of each failure in which a read has missed a write."""
@@ -43,6 +48,12 @@ class ReplicaSurvey:
                 replicas = await self._replicas(witness, witness.read_at)
                 failure.witness = replace(witness, replicas=replicas)
                 _reword_if_not_lost(failure, replicas)
+
+    def store(self, folder: Path) -> None:
+        if self.reads:
+            numbered = [replace(each, index=index) for index, each in enumerate(self.reads)]
+            with writing(folder / FILE_NAME):
+                History(numbered).write_jsonl(folder / FILE_NAME)
 
     async def _replicas(self, witness: Witness, since: float) -> list[Replica]:
         # A run that passes does not pay for this import.
@@ -58,6 +69,7 @@ class ReplicaSurvey:
                 break
             reader, arguments = source
             reads = await _ask_each_node(reader, arguments)
+            self.reads.extend(reads)
             data, write = find_write(witness, History([*history, *reads])) or found
             nodes = [reader.cluster_tag.display_name(each.node) for each in reader.endpoints]
             return replicas_of(data, write, since, nodes)
