@@ -88,12 +88,14 @@ def reads_before_change(statements: Sequence[SqlStatement], own: Entry, other: E
 def _distinct_holds(points: Sequence[Point], own: Entry, other: Entry) -> list[tuple[Tier, Point]]:
     """Two holds are equivalent unless a conflicting statement or a commit lies between them."""
     changed, seen = tables_of(other), tables_seen(other, tables_of(own))
+    # A table that looks like a log may be a lock, if one call queries the rows of the other.
+    contested = changed | queried_in((each.statement for each in points), other.change.added)
     last_change = max((e.statement.time for e in points if _stores(e.statement)), default=0.0)
     best: dict[int, tuple[Tier, Point]] = {}
     conflicts, committed, has_read = 0, 0, False
     for point, following in pairwise(points):
         this, coming = point.statement, following.statement
-        is_conflict = mentions(this, changed | seen if this.changes else changed)
+        is_conflict = mentions(this, contested | seen if this.changes else contested)
         conflicts += is_conflict or (this.commits and conflicts > committed)
         committed = conflicts if this.commits else committed
         has_read |= not (this.changes and this.sql) and mentions(this, changed)

@@ -4,7 +4,7 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
-from planc_runtime.optional.overlaps.changes import Aspect, Place
+from planc_runtime.optional.overlaps.changes import Aspect, Change, Place
 from planc_runtime.optional.overlaps.points import (
     commits_of_records,
     holds,
@@ -13,12 +13,17 @@ from planc_runtime.optional.overlaps.points import (
 )
 
 
-def write_with(*texts):
+def write_with(*texts, adds_to=()):
+    changes = ("UPDATE", "INSERT")
     trace = [
-        SqlStatement("web", "1", text, text, at, text.startswith("UPDATE"), text == "COMMIT")
+        SqlStatement("web", "1", text, text, at, text.startswith(changes), text == "COMMIT")
         for at, text in enumerate(texts)
     ]
-    return SimpleNamespace(places=[Place(Aspect.CELL, "jars", "id = 1", "grams")], trace=trace)
+    return SimpleNamespace(
+        places=[Place(Aspect.CELL, "jars", "id = 1", "grams")],
+        trace=trace,
+        change=Change(added={table: [{}] for table in adds_to}),
+    )
 
 
 def test_holds_without_a_conflict_between_them_are_one():
@@ -27,6 +32,18 @@ def test_holds_without_a_conflict_between_them_are_one():
     labels = [point.statement.label for _, point in holds(write.trace, write, write)]
 
     assert labels == ["UPDATE c", "UPDATE jars"]
+
+
+def test_a_call_is_held_at_a_log_only_if_it_queries_that_log():
+    work = ("COMMIT", "SELECT jars", "UPDATE jars")
+    logging = write_with("INSERT runs", *work, adds_to=["runs"])
+    locking = write_with("SELECT runs", "INSERT runs", "SELECT runs", *work, adds_to=["runs"])
+
+    def places_of_holds(write):
+        return [write.trace.index(point.statement) for _, point in holds(write.trace, write, write)]
+
+    assert places_of_holds(logging) == [2]
+    assert places_of_holds(locking) == [4, 0, 2, 3]
 
 
 def test_the_first_query_of_a_new_connection_is_no_read_before_a_change():
