@@ -1,7 +1,7 @@
 """Finder of the `GET` requests that change a record, and so are writes.
 
 A `GET` that changes a table is sent again. It remains a read only if it renews a time, counts its
-views, adds a line to a log, or fills a cache.
+views, adds a line to a log, fills a cache, or updates statistics as the writes do.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from planc_runtime.optional.overlaps.changes import (
 from planc_runtime.optional.overlaps.job_finder import Repeat, send_from_home
 from planc_runtime.optional.overlaps.observer import Observer
 from planc_runtime.optional.overlaps.sender import Sender
-from planc_runtime.optional.overlaps.sql_traces import queried_in
+from planc_runtime.optional.overlaps.sql_traces import named_in, queried_in
 from planc_runtime.optional.overlaps.stages import Entry, Stage
 
 _VIEWS = 25
@@ -37,13 +37,27 @@ class GetWrites:
     entries: Collection[Entry]
 
     def _own_changes(self, read: Entry, change: Change) -> set[Place]:
-        """Leave out sessions, and what most calls change, such as the rest of a rate limit."""
+        """Leave out sessions, statistics, and what most calls change, such as a rate limit."""
         relevance = self.observer.relevance
-        sessions = relevance.bookkeeping.keyed_by_credential
+        ignored = relevance.bookkeeping.keyed_by_credential | self._statistics_of(read)
         return {
             place
             for place in relevance.with_bookkeeping(change)
-            if place.table not in sessions and not self._is_general(place, read)
+            if place.table not in ignored and not self._is_general(place, read)
+        }
+
+    def _statistics_of(self, read: Entry) -> set[str]:
+        """Return its tables that no call queries, and several writes change beside their records.
+
+        SQLite shows no queries, so a table counts only if a statement names it.
+        """
+        tables = named_in(read.statements, read.change.tables)
+        tables -= queried_in((e for entry in self.entries for e in entry.statements), tables)
+        writes = [each for each in self.entries if not each.call.is_declared_read]
+        return {
+            table
+            for table in tables
+            if len({each.call.name for each in writes if {table} < each.change.tables}) > 1
         }
 
     def looks_like_write(self, read: Entry) -> bool:
