@@ -22,12 +22,20 @@ def shrink_hints(outcomes: Sequence[ScenarioResult], reports: Path) -> Iterator[
     """Yield the lines that tell how to find the faults that the first failures need."""
     failed = by_scenario(each for each in outcomes if each.verdict == "failed").values()
     summaries = (ScenarioSummary.find(reports / runs[0].folder) for runs in failed)
-    shrinkable = [each for each in summaries if each and _can_shrink(each)]
+    shrinkable = [e for e in summaries if e and _can_shrink(e) and _follows_fault(e)]
     if shrinkable:
         yield "to find the faults that a failure needs, and how often it recurs:"
     for each in shrinkable[:_MAX_COMMANDS]:
         attempts = "" if each.backend == "sim" else f" --repeat {_REAL_ATTEMPTS} -x"
         yield sanitize(f"shrink: {each.replay}{attempts} --shrink")
+
+
+def _follows_fault(summary: ScenarioSummary) -> bool:
+    # A run that passes does not pay for these imports.
+    from planc_runtime.results.account_rows import needs_no_fault
+    from planc_runtime.results.failure_text import stories_of
+
+    return not any(needs_no_fault(first.story) for first in stories_of(summary)[:1])
 
 
 def _can_shrink(summary: ScenarioSummary) -> bool:
