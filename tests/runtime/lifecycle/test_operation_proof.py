@@ -72,6 +72,53 @@ def test_a_healthy_plan_passes(project: Project, declarations: str, check: str) 
     assert summary.verdict == "passed", summary.because
 
 
+@pytest.mark.parametrize(
+    ("path", "election", "verdict"), [("/login", 0, "inconclusive"), ("/tables", 1.5, "passed")]
+)
+def test_a_restart_before_the_load_is_not_the_first_fault(
+    project: Project, path: str, election: float, verdict: str
+) -> None:
+    body = f"restart n1; {PAUSE}; expect ready(store)"
+    summary = project.run(system(READ, WRITE, f'list() GET "{path}"', election=election), body)
+    assert summary.verdict == verdict, summary.because
+    text = "\n".join([summary.because, *summary.remarks])
+    assert ("after `restart n1`" in text) == (verdict == "inconclusive")
+
+
+DENIED = """
+class Client:
+    def __init__(self, endpoint):
+        pass
+
+    def write(self, k, v):
+        raise RuntimeError("wrong password")
+"""
+
+
+@pytest.mark.system
+def test_a_broken_python_client_gets_no_fault_after_the_set_up(project: Project) -> None:
+    (project.root / "plans/denied.py").write_text(DENIED)
+    declarations = system("write(k, v)").replace("over http", 'over python "denied:Client"')
+    summary = project.run(declarations, f"restart n1; {PAUSE}; {LINEARIZABLE}", "local")
+    assert [each.kind for each in summary.faults] == ["restart"]
+    for part in ("never worked", "wrong password", 'client kv over python "denied:Client"'):
+        assert part in failure_text(summary)
+
+
+def test_a_node_that_hangs_in_a_restart_before_the_load_still_fails(project: Project) -> None:
+    declarations = system(READ).replace("registers", "store_that_starts_once")
+    declarations = declarations.replace("7000", "7000; ready tcp on http within 2s")
+    summary = project.run(declarations, f"restart n1; {PAUSE}")
+    assert summary.verdict == "failed", summary.because
+
+
+@pytest.mark.system
+def test_a_read_of_the_wrong_field_shows_the_whole_response(project: Project) -> None:
+    declarations = system(READ.replace("json.value", "json.val or none"), WRITE)
+    summary = project.run(declarations.replace("300ms", "30s"), f"{PAUSE}; {LINEARIZABLE}", "local")
+    assert 'response: 200 {"value":' in failure_text(summary)
+
+
 def test_a_set_up_call_stays_out_of_the_default_mix(project: Project) -> None:
     set_up = "after ready { wait until call kv.create() within 5s }"
     declarations = system('create() POST "/tables"', READ, WRITE, cluster=set_up)

@@ -45,6 +45,7 @@ class RunningScenario:
     phase: str = ""
     text: str = ""
     run: str = ""
+    has_had_stress_run: bool = False
     failures: list[tuple[float, CheckFailed]] = field(default_factory=list)
     """The checks that have failed, with their times. A display removes them as it prints them."""
 
@@ -53,6 +54,8 @@ class RunningScenario:
         """What it is doing, such as "load: crash db"."""
         is_stress = self.run and self.phase == Phase.LOAD
         phase = "load in bursts" if is_stress else self.phase
+        if self.has_had_stress_run and not self.run and self.phase != Phase.ENDED:
+            phase = f"second run, {phase}"
         return ": ".join(filter(None, (phase, self.text)))
 
 
@@ -91,6 +94,7 @@ class RunProgress:
                     scenario.text = message.text
                     if message.phase:
                         scenario.phase, scenario.run = message.phase, message.run
+                        scenario.has_had_stress_run |= bool(message.run)
             case Notice():
                 self.notices += [message.text] * message.milestone
                 if message.id in self.running:

@@ -5,17 +5,25 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import replace
 
+from planc_runtime.clients.connect import connect
 from planc_runtime.clients.error_hints import suggest_fix
+from planc_runtime.clients.exchange_text import content_of, exchange_of
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.loads.unproven_operations import Unproven
 from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.errors import PlancError
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.exchange import Exchange, NeverWorked
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass, in_plain_words
 from planc_runtime.plan.excerpts import excerpt
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.plan.value_formatting import show
+from planc_runtime.results.fault_selection import label_of
+from planc_runtime.results.summary import FaultSummary
+from planc_vocabulary.additions import Added
 
 _SERVER_ERROR = re.compile(r"5\d\d\b")
 _NOT_FOUND = re.compile(r"40[45]\b")
@@ -37,27 +45,64 @@ _OF_THE_OPERATION = {
     ReplyClass.MISSING_COLUMN: "check the column in its `returns`",
     ReplyClass.NOT_SENT: "check its arguments and the client's settings",
 }
+_PYTHON = f"the client's class, the port and the credentials that it uses, and {_SET_UP}"
 _OTHERWISE = f"check its request and its `returns`, the client's credentials, and {_SET_UP}"
 
 
-def as_error(
-    broken: Sequence[Unproven], config: ScenarioConfig, clients: ClientFactory
+async def as_error(
+    broken: Sequence[Unproven],
+    config: ScenarioConfig,
+    clients: ClientFactory,
+    set_up: Sequence[FaultSummary],
 ) -> NeverWorked:
+    """`set_up` has the faults that were over before the first load."""
     first = _most_telling(broken)
     exchange, (line, advice) = _exchange(first, config, clients), _fix(first, config)
+    if (request := _typical(first)).succeeded and (whole := await _read_again(first, clients)):
+        value = excerpt(show(request.value))
+        exchange = replace(exchange, response=f"{whole} (the plan reads {value} from it)")
+    fault = "further fault" if set_up else "fault"
     return NeverWorked(
-        f"{_headline(first, broken)}, so no fault was injected and nothing was tested",
+        f"{_headline(first, broken)}, so no {fault} was injected and nothing was tested",
         lambda: exchange,
-        help=f"{_side(first)}: {advice}\n{line}  {line.text}",
+        help=f"{_side(first, set_up)}: {advice}\n{line}  {line.text}",
         summary=f"`{first.name}` never worked (see {line})",
     )
 
 
-def in_one_line(broken: Sequence[Unproven], config: ScenarioConfig, clients: ClientFactory) -> str:
+def in_one_line(
+    broken: Sequence[Unproven],
+    config: ScenarioConfig,
+    clients: ClientFactory,
+    set_up: Sequence[FaultSummary],
+) -> str:
     first = _most_telling(broken)
     exchange, (line, advice) = _exchange(first, config, clients), _fix(first, config)
     answer = f"`{exchange.request}` got {in_plain_words(exchange.response)}"
-    return f"{_headline(first, broken)}, even without a fault: {answer}; at {line}, {advice}"
+    when = f"after {_named(set_up)}" if set_up else "even without a fault"
+    return f"{_headline(first, broken)}, {when}: {answer}; at {line}, {advice}"
+
+
+async def _read_again(broken: Unproven, clients: ClientFactory) -> str:
+    """Return the whole response to a read, of which a load keeps only the value, or else ""."""
+    request, client, context = _typical(broken), broken.workload.client, clients.context
+    with suppress(PlancError):
+        endpoints = clients.endpoints_of(client, broken.workload.on.name)
+        asked = [each for each in endpoints if each.node == request.node] or endpoints
+        spec = replace(clients.client_spec(client), errors=None)
+        connection = connect(spec, asked, clock=context.now, rng=context.rng("read again"))
+        clients.config.added[Added.PROBE_READ] += 1
+        try:
+            reply = await connection.invoke(request.f, request.args)
+        finally:
+            await connection.close()
+        if reply.succeeded and reply.value == request.value and content_of(reply.fields):
+            return exchange_of(reply).response
+    return ""
+
+
+def _named(faults: Sequence[FaultSummary]) -> str:
+    return ", ".join(dict.fromkeys(f"`{label_of(each)}`" for each in faults))
 
 
 def _most_telling(broken: Sequence[Unproven]) -> Unproven:
@@ -73,8 +118,10 @@ def _headline(first: Unproven, broken: Sequence[Unproven]) -> str:
     )
 
 
-def _side(broken: Unproven) -> str:
+def _side(broken: Unproven, set_up: Sequence[FaultSummary]) -> str:
     request = _typical(broken)
+    if set_up:
+        return f"the plan is the likely cause, unless {_named(set_up)} has broken the system"
     if request.succeeded:
         return "the plan is the likely cause, unless the system stores nothing at all"
     if _SERVER_ERROR.match(request.error or ""):
@@ -112,6 +159,9 @@ def _fix(broken: Unproven, config: ScenarioConfig) -> tuple[PlanLine, str]:
         return login, hint or _OF_THE_CLIENT[found]
     if hint or found in _OF_THE_CLIENT:
         return config.line(location), hint or _OF_THE_CLIENT[found]
+    if workload.client.over == "python":
+        # The line of an operation has only its name, and the client's line names the code.
+        return config.line(location), f"check `{broken.name}` in {_PYTHON}"
     if _NOT_FOUND.match(request.error or ""):
         found = ReplyClass.NOT_FOUND
     advice = _OF_THE_OPERATION.get(found, _OTHERWISE)

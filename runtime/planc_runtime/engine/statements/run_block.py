@@ -252,7 +252,7 @@ class BlockRunner:
         began = self.context.now()
         async with self.load_runner.subscribed(workloads):
             await self.execute(collected, workloads, length, rate, until, suites)
-        self.proof.after_block()
+        await self.proof.after_block()
         self.load_runner.check_flows(workloads, began)
         for runner in suites:
             await self.conclude_suite(runner)

@@ -360,7 +360,7 @@ class StepRunner:
         if self._controls.can_skip(expectation):
             return
         if isinstance(expectation, HistoryIs | AcknowledgedWrites):
-            self._proof.require()
+            await self._proof.require()
         if needs_checker(expectation):  # A plain condition polls by itself.
             await self._context.refresh(expectation)
         else:

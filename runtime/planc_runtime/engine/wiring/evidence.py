@@ -63,6 +63,7 @@ def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) ->
         run.extender,
         clients,
         monitoring.exits,
+        monitoring.readiness,
         is_real=run.world.real_time,
     )
     final_reads = FinalReads(

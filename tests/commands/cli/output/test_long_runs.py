@@ -89,6 +89,15 @@ def lines_until(display_type, seconds, capsys):
     return printed
 
 
+def test_the_run_after_the_stress_run_is_called_the_second() -> None:
+    progress = progress_of((0, ScenarioStarted("a")))
+    activities = []
+    for phase, run in ((Phase.LOAD, "stress"), (Phase.ENDED, ""), (Phase.LOAD, "")):
+        progress.apply(encode(ScenarioAdvanced("a", phase, run=run)), 0)
+        activities.append(progress.running["a"].activity)
+    assert activities == ["load in bursts", "ended", "second run, load"]
+
+
 def test_a_log_lists_the_running_scenarios_after_a_silence(capsys: pytest.CaptureFixture[str]):
     printed = lines_until(lambda clock: LineDisplay(Transcript(Path()), clock), 3600, capsys)
     times = list(printed)
