@@ -27,6 +27,9 @@ class PlancError(Exception):
 class CannotRun(PlancError):
     """The scenario could not start, for example because a port is in use or a node crashed."""
 
+    has_known_cause = False
+    """True if the message or the help names what is wrong, so that a guess would only distract."""
+
 
 class StartTimedOut(CannotRun):
     """A cluster did not get ready in the time that it had."""
@@ -97,6 +100,7 @@ class OutOfTime(StepFailed):
             f"the scenario did not end within {seconds:g} s" + (cause and f": {cause}"),
             help=cause and "make that code return, or raise the scenario's `timeout`",
         )
+        self.is_in_python = bool(cause)
 
 
 class UserCodeFailed(StepFailed):

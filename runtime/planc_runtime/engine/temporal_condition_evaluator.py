@@ -47,7 +47,7 @@ from planc_runtime.plan.expr import Qualified, describe
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scope import Missing
 from planc_runtime.results.summary import PartSummary, Reason
-from planc_vocabulary.result_kinds import PERIOD, VIOLATED_AT, ResultKind
+from planc_vocabulary.result_kinds import PERIOD, ROLE_READINGS, VIOLATED_AT, ResultKind
 
 if TYPE_CHECKING:
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
@@ -258,7 +258,21 @@ class Conditions:
         began = self.context.now()
         with failing_over(condition):
             after, last, dead = await self.unless_in_vain(condition, within, began)
-            return await self._verdict_of_wait(condition, within, began, after, last, dead), last
+            verdict = await self._verdict_of_wait(condition, within, began, after, last, dead)
+        return self.with_roles(verdict, condition, last), last
+
+    def with_roles(self, verdict: Verdict, condition: Any, last: Sample) -> Verdict:
+        """Add what the `role` lines read now to a verdict that is no pass."""
+        if verdict.result is Result.PASSED:
+            return verdict
+        return with_readings(verdict, self._role_readings(condition, last))
+
+    def _role_readings(self, condition: Any, last: Sample) -> list[str]:
+        return role_readings(condition, last.roles, self.context, self.recorder)
+
+    def _explained(self, error: QuotingError, condition: Any, last: Sample) -> QuotingError:
+        error.role_readings = self._role_readings(condition, last)
+        return error
 
     async def _verdict_of_wait(
         self,
@@ -312,10 +326,10 @@ class Conditions:
             if after is not None:
                 return
             if dead:
-                raise _in_vain(last, within, dead)
+                raise self._explained(_in_vain(last, within, dead), condition, last)
             extension, last = await self._extend(condition, within, began, last)
         if extension is None or extension.evidence is not Evidence.HOLDS:
-            raise not_in_time(last, within, extension)
+            raise self._explained(not_in_time(last, within, extension), condition, last)
         self.extender.mention(f"`wait until {describe(condition)}`", within, extension)
 
     async def _extend(
@@ -372,11 +386,10 @@ class Conditions:
     def load_expired(self, last: Sample, seconds: float, since: float, dead: str) -> PlancError:
         """Return the error of a `run ... until`, whose wait cannot be extended without its load."""
         if dead:
-            return _in_vain(last, seconds, dead)
+            return self._explained(_in_vain(last, seconds, dead), None, last)
         cause = self.extender.overload.explain_delay(since)
-        return not_in_time(
-            last, seconds, Extension(Evidence.SLOW, seconds, cause) if cause else None
-        )
+        extension = Extension(Evidence.SLOW, seconds, cause) if cause else None
+        return self._explained(not_in_time(last, seconds, extension), None, last)
 
     def monitor(
         self, condition: Any, wanted: bool, location: SourceLocation | None
@@ -404,7 +417,22 @@ class Conditions:
         return monitor
 
 
-def not_in_time(last: Sample, seconds: float, extension: Extension | None) -> PlancError:
+def with_readings(verdict: Verdict, readings: Sequence[str]) -> Verdict:
+    if verdict.result is Result.PASSED or not readings:
+        return verdict
+    return replace(verdict, data={**verdict.data, ROLE_READINGS: list(readings)})
+
+
+def role_readings(
+    condition: Any, roles: Iterable[tuple[str, str]], context: EvalContext, recorder: Recorder
+) -> list[str]:
+    # Imported late, because a run that passes does not need it.
+    from planc_runtime.engine.monitor.role_readings import describe_roles
+
+    return describe_roles(condition, roles, context, recorder.config)
+
+
+def not_in_time(last: Sample, seconds: float, extension: Extension | None) -> QuotingError:
     """Return a failure with the last observed values, or the reason why a wait is inconclusive."""
     seen = "; ".join(evidence(last))
     if last.unseen:
@@ -417,7 +445,7 @@ def not_in_time(last: Sample, seconds: float, extension: Extension | None) -> Pl
     return WaitTimedOut(f"{measured}: {seen}", *last.quotes)
 
 
-def _in_vain(last: Sample, seconds: float, dead: str) -> PlancError:
+def _in_vain(last: Sample, seconds: float, dead: str) -> QuotingError:
     return not_in_time(replace(last, seen=[*last.seen, _ended_early(dead)]), seconds, None)
 
 
@@ -509,6 +537,7 @@ class InvariantMonitor:
     """The number of observations that were undecided because nodes did not respond."""
     violation: Sample | None = None
     violated_at: float = 0.0
+    roles_at_violation: Sequence[str] = ()
     unknown: Sequence[str] = ()
     qualified: Sequence[Qualified] = ()
     roles: dict[tuple[str, str], None] = field(default_factory=dict)
@@ -606,6 +635,7 @@ class InvariantMonitor:
         is_violated = sample.holds is (not self.wanted) or bool(sample.condition_error)
         if is_violated and self.violation is None:
             self.violation, self.violated_at = sample, self.context.now()
+            self.roles_at_violation = self._role_readings(sample.roles)
             # A `stays` has no location here, and is recorded at once.
             if self.location is not None:
                 verdict = self.verdict()
@@ -644,7 +674,16 @@ class InvariantMonitor:
         if self.violation is not None and not self.recorder.known_bug_at(self.location):
             self.recorder.check_failed(self.location)
 
+    def _role_readings(self, roles: Iterable[tuple[str, str]]) -> list[str]:
+        return role_readings(self.condition, roles, self.context, self.recorder)
+
     def verdict(self, wanted: str = "") -> Verdict:
+        verdict = self._verdict(wanted)
+        if verdict.result is Result.INCONCLUSIVE:
+            return with_readings(verdict, self._role_readings(self.roles))
+        return with_readings(verdict, self.roles_at_violation)
+
+    def _verdict(self, wanted: str) -> Verdict:
         keyword = "always" if self.wanted else "never"
         wanted = wanted or f"{keyword} {describe(self.condition)}"
         if self.violation is not None:

@@ -43,6 +43,8 @@ class QuotingError(PlancError):
     def __init__(self, message: str, *quotes: Quote, help: str = "") -> None:
         super().__init__(message, help=help)
         self.quotes = quotes
+        self.role_readings: list[str] = []
+        """For a condition on roles, the `role` lines and what they have read from each node."""
 
 
 class RequestFailed(QuotingError, StepFailed):

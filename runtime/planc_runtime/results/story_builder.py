@@ -20,7 +20,14 @@ from planc_runtime.results import fault_selection
 from planc_runtime.results.property_definitions import meaning
 from planc_runtime.results.story import EVIDENCE_LINES, WITHOUT_SERVICE, Story
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary
-from planc_vocabulary.result_kinds import LOST, NODE, PERIOD, ResultKind
+from planc_vocabulary.result_kinds import (
+    FAULTS_SINCE,
+    LOST,
+    NODE,
+    PERIOD,
+    ROLE_READINGS,
+    ResultKind,
+)
 
 _OUTCOMES = {"ok": "acknowledged", "fail": "refused", "unknown": "outcome unknown"}
 _ROLLBACKS = 3
@@ -52,7 +59,9 @@ def story_of(
         faults=[*map(fault_selection.described, chosen)]
         if witness
         else fault_selection.for_story(chosen),
-        found=witness.found if witness else _evidence(failure),
+        found=witness.found
+        if witness
+        else [*_evidence(failure), *failure.data.get(ROLE_READINGS, ())],
         other_faults=sum(each not in chosen for each in between),
         notes=rollbacks[:_ROLLBACKS],
     )
@@ -69,6 +78,8 @@ def _faults(
         return fault_selection.suspects(witness, faults)
     if period := period_of(failure):
         return fault_selection.at_onset(faults, *period)
+    if FAULTS_SINCE in failure.data:
+        faults = fault_selection.overlapping(faults, failure.data[FAULTS_SINCE], inf)
     return fault_selection.preceding(faults, inf if failure.at is None else failure.at)
 
 

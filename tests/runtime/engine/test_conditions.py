@@ -51,7 +51,7 @@ def test_eventually_waits_and_says_how_long(play: Any) -> None:
     passed, failed = summary.expectations
     assert passed.measured.startswith("true after 0.0")
     assert failed.measured == "not true after 0.5 s; still not true after 20.5 s"
-    assert failed.story.found[-1] == "still not true after 20.5 s"
+    assert "still not true after 20.5 s" in failed.story.found
     assert failed.evidence == ["count(leaders(store)) was 1: n1"]
 
 

@@ -12,7 +12,7 @@ from planc_runtime.report.plain_text import describe
 from planc_runtime.results.failure_text import failure_text
 from planc_vocabulary.result_kinds import Routine
 
-from .conftest import Project
+from .conftest import Project, service
 
 NODE = """
 import asyncio
@@ -52,6 +52,54 @@ def test_a_routine_remark_is_no_part_of_a_failure(project: Project) -> None:
 
     assert "it was not checked" in describe(summary)
     assert "it has a handler" not in describe(summary)
+
+
+ROLES = """service db {; python "programs:claimant"; ports http 8000
+  status GET "/" on http returns json; role leader when status.role == "Lead"; }
+cluster store {; nodes 3 of db; }"""
+ONE_LEADER = "count(leaders(store)) == 1"
+
+
+@pytest.mark.parametrize(
+    "check",
+    [
+        f"wait until {ONE_LEADER} within 1s",
+        f"eventually within 1s {ONE_LEADER}",
+        f"expect {ONE_LEADER}",
+        f"always {ONE_LEADER}; wait 1s",
+        "always count(leaders(store)) <= 1; wait 1s",
+        'expect n2.role == "leader"',
+    ],
+)
+def test_a_condition_on_a_role_shows_what_its_line_has_read(project: Project, check: str) -> None:
+    text = failure_text(project.run(ROLES, f"wait 1s; {check}"))
+
+    assert '.plan:7  role leader when status.role == "Lead"' in text
+    assert 'n1, n3: status.role was "rest"' in text
+    assert 'n2: status.role was "lead"' in text
+
+
+STEPS = """
+import asyncio
+
+async def returns():
+    await asyncio.sleep(1)
+
+async def hangs():
+    await asyncio.Event().wait()
+"""
+
+
+@pytest.mark.parametrize("between", ["", 'wait 1s; python "steps:returns"(); '])
+def test_python_that_hangs_blames_no_fault_that_a_step_has_outlived(
+    project: Project, between: str
+) -> None:
+    (project.root / "plans/steps.py").write_text(STEPS)
+    body = f'timeout 9s; restart app; {between}python "steps:hangs"()'
+    text = failure_text(project.run(service("app"), body))
+
+    assert "steps:hangs did not return" in text
+    assert ("fault:" in text) == (not between)
 
 
 USAGE = """

@@ -28,6 +28,15 @@ def test_a_first_node_that_is_never_ready_points_at_the_order(project: Project) 
     assert "remove `start one by one`" in summary.because
 
 
+@pytest.mark.system
+def test_a_wrong_port_is_not_blamed_on_the_order(project: Project) -> None:
+    app = service("app", "start one by one").replace("7000", "7001").replace("20s", "4s")
+    summary = project.run(app + CLUSTER, "expect ready(store)", "local")
+
+    assert ":7000, but is probed at" in summary.because
+    assert "one by one" not in summary.because
+
+
 @pytest.mark.parametrize(
     ("top", "template", "expected"),
     [

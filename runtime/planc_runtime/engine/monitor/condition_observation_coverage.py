@@ -60,7 +60,7 @@ def unseen_role(
 
     If no node was ever a leader, the run does not show that a leader would have been recognized.
     """
-    for cluster, role in dict.fromkeys([*asked, *_compared_roles(condition, context.scope())]):
+    for cluster, role in dict.fromkeys([*asked, *compared_roles(condition, context.scope())]):
         if not observations.role_seen(cluster, role):
             return f"no node of {cluster} was ever seen as {role}"
     return None
@@ -90,7 +90,7 @@ def _named_nodes(expression: Any, scope: Scope) -> Iterator[Any]:
                 yield from _named_nodes(part, scope)
 
 
-def _compared_roles(condition: Any, scope: Scope) -> Iterator[tuple[str, str]]:
+def compared_roles(condition: Any, scope: Scope) -> Iterator[tuple[str, str]]:
     """Yield the roles that nodes are compared with: `n1.role == "leader"`."""
     for expr in subexpressions(condition):
         if isinstance(expr, Binary) and expr.symbol in ("==", "!="):

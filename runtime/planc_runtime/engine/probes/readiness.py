@@ -163,13 +163,16 @@ class Readiness:
                 self._not_listening.add(node.machine)
                 return
             node.unready_start = node.starts
-            message = self._wrong_address(node, ready.probe) or waiting.last
+            address = self._wrong_address(node, ready.probe)
+            message = address or waiting.last
             fix = _rejection_fix(waiting.rejection) if waiting.rejection else suggest_fix(message)
             advice = (fix and f"{self._line(node)}: {fix}", *self._compare_with_sibling(node))
-            raise StartTimedOut(
+            error = StartTimedOut(
                 f"node {node.display_name} was not ready within {within:g} s: {message}",
                 help="\n".join(filter(None, (*advice, describe_start(node)))),
             )
+            error.has_known_cause = bool(address) and self._has_stray_listener(node)
+            raise error
         finally:
             for task in tasks:
                 task.cancel()
@@ -254,6 +257,20 @@ class Readiness:
     def _fatal_exception(self, node: ClusterNode) -> str:
         """Return the exception that ended a node, with its location in user code."""
         return read_end(node.save_log(), self.config.root).exception
+
+    def _has_stray_listener(self, node: ClusterNode) -> bool:
+        """Return whether a node listens at an address that none of its ports declares.
+
+        A server that waits for a quorum may listen nowhere yet, or only on the port for its peers.
+        """
+        if not isinstance(self.world, ReportsListeners):
+            return False
+        declared = {
+            address
+            for name, port in node.placement.ports.items()
+            for address in (endpoint_of(node, name), f"0.0.0.0:{port}", f"[::]:{port}")
+        }
+        return not declared.issuperset(self.world.listeners(node.placement.name))
 
     def _wrong_address(self, node: ClusterNode, request: object) -> str:
         """Describe a mismatch between the probed address and the node's listening addresses."""

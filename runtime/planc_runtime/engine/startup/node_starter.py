@@ -94,7 +94,8 @@ class NodeStarter:
             except CannotRun as error:
                 holds_up = any(e.service.one_by_one and not e.starts for e in ready)
                 # A probe that another node has passed needs no quorum.
-                if node.running and holds_up and not self.waiter.readiness.ready_sibling(node):
+                is_explained = error.has_known_cause or self.waiter.readiness.ready_sibling(node)
+                if node.running and holds_up and not is_explained:
                     error.help = "\n".join(filter(None, (_ONE_BY_ONE_HELP, error.help)))
                 raise
             ready[node].set()

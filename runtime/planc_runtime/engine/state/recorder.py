@@ -44,7 +44,7 @@ class Recorder:
         events: EventLog,
         notes: RunNotes | None = None,
     ) -> None:
-        self._config = config
+        self.config = config
         self._events = events
         self.summary = summary
         self.notes = notes or RunNotes()
@@ -102,18 +102,20 @@ class Recorder:
             return
         if self.is_recording:
             self._events.add(kind, **fields)
+        if kind == "step":
+            self.notes.step_starts = self.notes.step_starts[1], self._events.now()
         self.has_failed_since_fault &= kind != "fault"
         if kind in ("fault", "mark"):
             self.window_boundary.notify_all()
 
     def emit_step(self, location: SourceLocation | None, text: str) -> None:
-        self.emit("step", line=str(self._config.line(location)), text=text)
+        self.emit("step", line=str(self.config.line(location)), text=text)
 
     def show_phase(self, phase: Phase, statement: SourceLocation | None = None) -> None:
         if not self.quiet:
-            is_shown = self._config.options.progress is not None
-            text = self._config.line(statement).text.strip() if is_shown else ""
-            self._config.show_phase(phase, text)
+            is_shown = self.config.options.progress is not None
+            text = self.config.line(statement).text.strip() if is_shown else ""
+            self.config.show_phase(phase, text)
 
     @contextmanager
     def in_phase(self, phase: Phase, statement: SourceLocation | None) -> Iterator[None]:
@@ -128,18 +130,18 @@ class Recorder:
 
     @property
     def _is_failure_unexpected(self) -> bool:
-        options = self._config.options
+        options = self.config.options
         is_marked = self.is_scenario_marked or (options.has_xfail_mark and not options.ignore_xfail)
         return self.is_recording and not (is_marked or self.is_searching)
 
     def announce(self, location: SourceLocation | None, text: str, measured: str) -> None:
         """Show the user a violation whose result is recorded only later."""
         if not self.known_bug_at(location):
-            line = self._config.line(location)
+            line = self.config.line(location)
             self._announce(str(line), line.text or text, measured)
 
     def announce_exit(self, measured: str) -> None:
-        line = locate_scenario(self._config.declaration)
+        line = locate_scenario(self.config.declaration)
         self._announce(str(line), NO_UNEXPECTED_EXIT, measured)
 
     def announce_failures(self) -> None:
@@ -154,7 +156,7 @@ class Recorder:
 
     def _announce(self, line: str, text: str, measured: str) -> None:
         self.note_failure(line)
-        listener = self._config.options.progress
+        listener = self.config.options.progress
         if listener is None or not self.counts_failures or (line, text) in self._announced:
             return
         self._announced.add((line, text))
@@ -175,17 +177,17 @@ class Recorder:
         self._events.close()
 
     def record_claim(self, location: SourceLocation | None, claim: Claim) -> None:
-        self.notes.claims[str(self._config.line(location))] = claim
+        self.notes.claims[str(self.config.line(location))] = claim
 
     def check_failed(self, location: SourceLocation | None) -> None:
         """End the scenario if the caller only asked whether this check fails."""
-        wanted, end = self._config.options.stop_at, self.end_scenario
+        wanted, end = self.config.options.stop_at, self.end_scenario
         # `xfail` on the scenario excuses only a run that has reached its checks.
-        if self._config.is_in_rounds and not self.is_scenario_marked:
+        if self.config.is_in_rounds and not self.is_scenario_marked:
             wanted = ANY_CHECK
         if wanted is None or end is None or self.quiet:
             return
-        line, plan = self._config.line(location), self._config.declaration.plan.source
+        line, plan = self.config.line(location), self.config.declaration.plan.source
         in_plan = PurePosixPath(line.file).name == PurePosixPath(plan).name
         if wanted == ANY_CHECK or (line.number == wanted and in_plan):
             self.end_scenario, self.has_ended_early = None, True
@@ -197,12 +199,12 @@ class Recorder:
         The scenario has failed, and each later check would wait for that node until its bound.
         A round may start a node again that could not start under a fault, and then check its data.
         """
-        may_start = "start" in self._config.declaration.facts.faults
-        if self._config.is_in_rounds and started_under_fault and may_start:
+        may_start = "start" in self.config.declaration.facts.faults
+        if self.config.is_in_rounds and started_under_fault and may_start:
             self.has_deferred_exit = True
             return
-        self.check_failed(self._config.declaration.location)
-        is_real = not traits_of(self._config.options.backend).simulated
+        self.check_failed(self.config.declaration.location)
+        is_real = not traits_of(self.config.options.backend).simulated
         # `xfail` on the scenario excuses only a run that has reached its checks.
         if (
             is_after_step
@@ -221,7 +223,7 @@ class Recorder:
         concern: Concern = Concern.SAFETY,
     ) -> None:
         """Record the verdict on an expectation."""
-        self._record(location, self._config.line(location), text, verdict, concern)
+        self._record(location, self.config.line(location), text, verdict, concern)
 
     def holds(self, result: ExpectationSummary) -> bool:
         """Return whether a result still counts. A search discards those of its trials."""
@@ -245,17 +247,17 @@ class Recorder:
 
         A mark on the statement `cause` applies to it.
         """
-        line = replace(locate_scenario(self._config.declaration), text="")
+        line = replace(locate_scenario(self.config.declaration), text="")
         self._record(cause if self.known_bug_at(cause) else None, line, text, verdict, concern)
 
     @property
     def is_scenario_marked(self) -> bool:
         """Whether `xfail` on the whole scenario is in effect."""
-        return bool(self._config.declaration.xfail) and not self._config.options.ignore_xfail
+        return bool(self.config.declaration.xfail) and not self.config.options.ignore_xfail
 
     def known_bug_at(self, location: SourceLocation | None) -> str:
         """Return the reason of the mark that excuses a check, or an empty string."""
-        if isinstance(location, MarkedLocation) and not self._config.options.ignore_xfail:
+        if isinstance(location, MarkedLocation) and not self.config.options.ignore_xfail:
             return location.known_bug
         return ""
 
@@ -266,15 +268,15 @@ class Recorder:
     @property
     def is_decided(self) -> bool:
         """Whether the scenario has failed for good, in this run or in its stress run."""
-        return self.has_failed or self._config.has_failed_before
+        return self.has_failed or self.config.has_failed_before
 
     @property
     def may_defer(self) -> bool:
         """Whether this stress run may leave an outage open. A running system would keep it."""
-        return self._config.may_defer and not self.notes.is_running_system
+        return self.config.may_defer and not self.notes.is_running_system
 
     def line_of(self, location: SourceLocation | None) -> str:
-        return str(self._config.line(location))
+        return str(self.config.line(location))
 
     @property
     def has_open_check(self) -> bool:
@@ -327,31 +329,29 @@ class Recorder:
         if result is Result.FAILED:
             self._announce(str(line), line.text or text, verdict.measured)
             # An evicted simulation is repeated with the same history, so it loses no finding.
-            is_real = not traits_of(self._config.options.backend).simulated
+            is_real = not traits_of(self.config.options.backend).simulated
             if concern is Concern.SAFETY and Seat.current is not None and is_real:
                 Seat.current.note_violation()
             self.check_failed(location)
-        if self._config.options.debug and result is Result.FAILED and not self.quiet:
+        if self.config.options.debug and result is Result.FAILED and not self.quiet:
             self._debug_here(f"{line}: {line.text or text}: {verdict.measured}")
 
     def debug_error(self, error: BaseException) -> None:
         """With `--pdb`, open a debugger in the scenario body at the step that failed."""
-        if not self._config.options.debug:
+        if not self.config.options.debug:
             return
         stack = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
-        inside = [
-            frame for frame in stack if frame.f_code is self._config.declaration.body.__code__
-        ]
+        inside = [frame for frame in stack if frame.f_code is self.config.declaration.body.__code__]
         _open_debugger((inside or stack)[-1], self.summary.because)
 
     def _debug_here(self, message: str) -> None:
         """Open a debugger in the scenario body, or here if the body has already returned."""
         here = frame = sys._getframe()
         while (
-            frame.f_code is not self._config.declaration.body.__code__ and frame.f_back is not None
+            frame.f_code is not self.config.declaration.body.__code__ and frame.f_back is not None
         ):
             frame = frame.f_back
-        inside = frame.f_code is self._config.declaration.body.__code__
+        inside = frame.f_code is self.config.declaration.body.__code__
         _open_debugger(frame if inside else here, message)
 
 

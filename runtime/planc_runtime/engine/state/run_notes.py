@@ -63,6 +63,8 @@ class RunNotes:
     """The remarks on the races that the run could not provoke or judge."""
     ended_before_load: bool = False
     """True if a step ended the body before its first workload."""
+    step_starts: tuple[float, float] = (0.0, 0.0)
+    """The times at which the previous step and the current one began."""
     never_worked: tuple[str, str] | None = None
     """The workload whose operation has ended the run by never working, and a line about that."""
     ending_error: EndingError | None = None

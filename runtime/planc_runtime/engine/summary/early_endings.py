@@ -28,7 +28,7 @@ from planc_runtime.errors import (
     UserCodeFailed,
 )
 from planc_runtime.history.verdict import Concern, Result
-from planc_runtime.interfaces.exchange import NeverWorked, examples_in
+from planc_runtime.interfaces.exchange import NeverWorked, QuotingError, examples_in
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import Missing, WrongItems
@@ -43,7 +43,7 @@ from planc_runtime.results.summary import (
 )
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, set_verdict
 from planc_vocabulary.phrases import plural
-from planc_vocabulary.result_kinds import IS_CHECK, ResultKind
+from planc_vocabulary.result_kinds import FAULTS_SINCE, IS_CHECK, ROLE_READINGS, ResultKind
 
 _KINDS = {
     Aborted: ResultKind.ABORTED,
@@ -91,7 +91,7 @@ def record_error(
     location = _body_location(error, declaration)
     is_timeout = isinstance(error, PlancError) and error.is_timeout
     notes.ending_error = EndingError(location.line if location else None, is_timeout)
-    ending, because = _record(summary, error, location, declaration)
+    ending, because = _record(summary, notes, error, location, declaration)
     if has_passed and ending is Ending.INTERRUPTED:
         # An interrupt that comes after the checks has not cut the run short.
         summary.because = because
@@ -126,6 +126,7 @@ def record_skip(summary: ScenarioSummary, cause: NotSupported, because: str) -> 
 
 def _record(
     summary: ScenarioSummary,
+    notes: RunNotes,
     error: BaseException,
     location: SourceLocation | None,
     declaration: ScenarioDeclaration,
@@ -157,6 +158,11 @@ def _record(
             step.part = next((e.title for e in summary.parts if e.line and not e.has_ended), None)
             if _is_check(error, summary, line, is_direct=is_direct):
                 step.data[IS_CHECK] = True
+            if isinstance(error, QuotingError) and error.role_readings:
+                step.data[ROLE_READINGS] = error.role_readings
+            if isinstance(error, OutOfTime) and error.is_in_python:
+                # The scenario has completed a whole step since any earlier fault ended.
+                step.data[FAULTS_SINCE] = notes.step_starts[0]
             summary.expectations.append(step)
             ending = Ending.FAILED_STEP if step.result is Result.FAILED else Ending.INCOMPLETE
             return ending, f"{line}: {error.message}"

@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.engine.monitor.condition_sampler import Sample
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -132,6 +133,9 @@ class ExpectationEvaluator:
 
     async def _condition(self, expectation: Any) -> Verdict:
         found = await self.conditions.sample_now(per_node(expectation))
+        return self.conditions.with_roles(self._verdict_on(expectation, found), expectation, found)
+
+    def _verdict_on(self, expectation: Any, found: Sample) -> Verdict:
         wanted = describe(expectation)
         if found.unseen:
             return unseen(found, wanted)

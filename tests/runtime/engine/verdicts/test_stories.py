@@ -9,8 +9,10 @@ import pytest
 
 from planc_runtime.clients.exchange_text import credentials_among
 from planc_runtime.clients.spec import HttpRequest
+from planc_runtime.history.verdict import Result
 from planc_runtime.report.plain_text import describe
 from planc_runtime.results.failure_text import failure_lines, failure_text, stories_of
+from planc_runtime.results.story_builder import story_of
 from planc_runtime.results.summary import ScenarioVerdict
 from support.running import ran
 
@@ -121,6 +123,29 @@ def test_one_story(case: str, tmp_path: Path) -> None:
 
     summary.verdict, summary.because, summary.expectations = ScenarioVerdict.INTERRUPTED, "^C", []
     assert failure_text(summary) == "interrupted: ^C"
+
+
+def test_an_inconclusive_result_has_the_evidence_of_a_failure(tmp_path: Path) -> None:
+    mix, checks, _ = CASES["deadline"]
+    [summary] = ran(tmp_path, PLAN.replace("MIX", mix).replace("CHECKS", checks), "sim")
+    [failure] = [each for each in summary.expectations if each.result is Result.FAILED]
+    failed = story_of(failure, summary.faults)
+
+    undecided = story_of(failure.model_copy(update={"result": Result.INCONCLUSIVE}), summary.faults)
+
+    assert undecided.exchanges
+    assert undecided.faults
+    assert undecided == failed
+
+
+def test_an_inconclusive_result_quotes_only_log_lines_about_itself(tmp_path: Path) -> None:
+    checks = 'let paid = call kv.pay()\nexpect reached "never printed"'
+    [summary] = ran(tmp_path, PLAN.replace("MIX", WRITES).replace("CHECKS", checks), "sim")
+
+    assert summary.verdict is ScenarioVerdict.INCONCLUSIVE, summary.because
+    assert "ERROR the ledger is closed" in next(tmp_path.glob("reports/**/n1.log")).read_text()
+    assert "never printed" in failure_text(summary)
+    assert "ERROR" not in failure_text(summary)
 
 
 def test_a_story_masks_a_token_among_the_arguments(tmp_path: Path) -> None:
