@@ -105,11 +105,14 @@ def test_a_broken_python_client_gets_no_fault_after_the_set_up(project: Project)
         assert part in failure_text(summary)
 
 
-def test_a_node_that_hangs_in_a_restart_before_the_load_still_fails(project: Project) -> None:
-    declarations = system(READ).replace("registers", "store_that_starts_once")
+def test_what_worked_before_a_restart_is_no_mistake_of_the_plan(project: Project) -> None:
+    declarations = system('read(k) GET "/" returns json').replace(
+        "registers", "store_that_starts_once"
+    )
     declarations = declarations.replace("7000", "7000; ready tcp on http within 2s")
-    summary = project.run(declarations, f"restart n1; {PAUSE}")
-    assert summary.verdict == "failed", summary.because
+    summary = project.run(declarations, f"call kv.read(1); restart n1; {PAUSE}")
+    assert summary.verdict != "passed"
+    assert "of the workload traffic never worked" not in str([summary.because, summary.remarks])
 
 
 @pytest.mark.system

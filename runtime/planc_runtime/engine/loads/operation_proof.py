@@ -170,7 +170,7 @@ class OperationProof:
         phases, record = self._phases, fault.record
         loads = [each.start for each in phases.blocks if each.driven]
         first_load = min(loads, default=inf if phases.load_since is None else phases.load_since)
-        if record.start >= first_load or fault.kind in DAMAGING:
+        if record.start > first_load or fault.kind in DAMAGING:
             return False
         is_over = not fault.is_disturbance or (record.end is not None and record.end <= first_load)
         return is_over and all(e.running and not e.is_stuck_in_restart for e in _nodes_of(fault))
