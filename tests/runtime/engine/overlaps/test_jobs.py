@@ -98,7 +98,7 @@ def test_the_holds_of_a_request_do_not_displace_that_of_its_job():
     trace = list(map(statement, texts))
     for time, each in enumerate(trace):
         each.configure_mock(sender="web" if time < 8 else "worker", time=time, is_embedded=False)
-    write = Write(Mock(trace=trace, places=[SOLD]))
+    write = Write(Mock(trace=trace, change=Change(), places=[SOLD]))
 
     pair = Pair(
         Mock(session=Mock(reads=())), None, None, [(write, write, None)], Distance.SAME_ROWS, 1
@@ -197,7 +197,14 @@ def test_the_holds_of_a_queue_do_not_displace_that_of_its_job(called, portless):
     for time, each in enumerate(trace, start=1):
         each.configure_mock(sender="worker", time=time, is_embedded=False)
     trace.insert(0, statement("COMMIT", sender="web", time=0))
-    write = Write(Mock(trace=trace, places=[SOLD, EVENTS], call=Mock(nodes=[Mock(machine=called)])))
+    write = Write(
+        Mock(
+            trace=trace,
+            change=Change(),
+            places=[SOLD, EVENTS],
+            call=Mock(nodes=[Mock(machine=called)]),
+        )
+    )
     pair = Pair(
         Mock(session=Mock(reads=())),
         Mock(workers=portless),
