@@ -91,16 +91,22 @@ class Handler(BaseHTTPRequestHandler):
                     sql("update members set guests = guests + 1")
             case "/news":
                 sql("insert into visits (note) values ('read the news')")
+            case "/form":
+                token = secrets.token_hex()
+                sql("insert into tokens (token) values (?)", token)
+                page = f'<form><input type="hidden" name="csrf" value="{token}"></form>'
+                return self.answer(200, page.encode(), Content_Type="text/html")
             case "/profile":
                 sql("update members set views = ? + 1", *sql("select views from members")[0])
         return self.answer(200)
 
-    def answer(self, status, **headers):
+    def answer(self, status, body=b"", **headers):
         self.send_response(status)
         for name, value in headers.items():
             self.send_header(name.replace("_", "-"), value)
-        self.send_header("Content-Length", "0")
+        self.send_header("Content-Length", str(len(body)))
         self.end_headers()
+        self.wfile.write(body)
 
 
 if __name__ == "__main__":
@@ -111,6 +117,7 @@ if __name__ == "__main__":
         "tickets": "member_id integer",
         "members": "credit integer, views integer, state text, beats integer, guests integer",
         "visits": "note text",
+        "tokens": "token text",
         "exports": "state text",
     }.items():
         sql(f"create table if not exists {table} (id integer primary key, {columns})")

@@ -40,6 +40,7 @@ client member over http on port http {{
   heartbeat()          GET "/heartbeat"
   guest_pass()         GET "/guest-pass"
   news()               GET "/news"
+  form()               GET "/form"
   profile()            GET "/profile"
 }}
 
@@ -78,17 +79,16 @@ def test_the_race_of_a_get_is_found(tmp_path, name, arguments):
     assert findings(summary) == [f'duplicate by member.{name} in "tickets"']
 
 
-def test_a_first_visit_a_log_and_a_count_of_views_are_no_writes(tmp_path):
-    calls = ["enter()", "away()", "profile()", "news()", "ticket()"]
+def test_a_first_visit_a_log_a_token_and_a_count_of_views_are_no_writes(tmp_path):
+    calls = ["enter()", "away()", "profile()", "news()", "form()", "ticket()"]
 
     summary = explore(tmp_path, calls, mode="locked")
 
     assert summary.verdict == "passed"
     assert set(summary.expectations[-1].data["writes"]) == {"member.publish", "member.ticket"}
     printed = [each for each in summary.remarks if not summary.is_routine(each)]
-    assert any(
-        "member.enter, member.away, member.profile, member.news;" in each for each in printed
-    )
+    reads = "member.enter, member.away, member.profile, member.news, member.form;"
+    assert any(reads in each for each in printed)
 
 
 def test_two_requests_without_a_cookie_may_get_a_cart_each(tmp_path):

@@ -1,7 +1,7 @@
 """Finder of the `GET` requests that change a record, and so are writes.
 
 A `GET` that changes a table is sent again. It remains a read only if it renews a time, counts its
-views, adds a line to a log, fills a cache, or updates statistics as the writes do.
+views, adds a line to a log, fills a cache, stores the token of its form, or updates statistics.
 """
 
 from __future__ import annotations
@@ -101,6 +101,8 @@ class GetWrites:
             return False
         if parts_of(data).isdisjoint(parts_of(second.facts)):
             return not self._fills_cache(read, reply, data, stage)
+        if _only_stores_form_tokens(read, reply, data, second):
+            return False
         is_count = all(_adds_one(each, first) and _adds_one(each, second) for each in data)
         if is_count or self._only_logs(read, reply, data, second):
             return await self._has_quota(read, stage)
@@ -129,6 +131,25 @@ class GetWrites:
             if _refuses(read, await self.sender.send(stage.call_of(read))):
                 return True
         return False
+
+
+def _only_stores_form_tokens(read: Entry, reply: Reply, data: set[Place], second: Change) -> bool:
+    """Return whether each request only adds rows with a new text for a hidden field of its page."""
+    if not (is_page(reply) and all(each.aspect in (Aspect.ADDED, Aspect.VALUES) for each in data)):
+        return False
+    tokens = _hidden_values(reply) - _hidden_values(read.reply)
+    return all(
+        any(cell in tokens for row in second.added.get(table, ()) for cell in row.values())
+        for table in tables_at(data)
+    )
+
+
+def _hidden_values(reply: Reply) -> set[str]:
+    from planc_runtime.plan.html_elements import Document
+    from planc_runtime.plan.html_selectors import values_at
+
+    page = Document((reply.last_step or reply).fields.get("text") or "")
+    return set(values_at(page, "input[type=hidden]::attr(value)"))
 
 
 def _most_change(entries: Sequence[Entry], place: Place) -> bool:
