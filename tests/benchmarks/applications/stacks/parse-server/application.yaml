@@ -7,3 +7,7 @@ decisions:
   - allow altered-write by parse_client.create_review in "_SCHEMA" "a start notes the indexes"
   - allow altered-write by parse_client.set_book in "_SCHEMA" "a start notes the indexes"
   - allow altered-write by parse_client.delete_book in "_SCHEMA" "a start notes the indexes"
+  - allow unfinished-write by parse_client.create_book in "_SCHEMA" "a start notes the indexes"
+  - allow unfinished-write by parse_client.create_review in "_SCHEMA" "a start notes the indexes"
+  - allow unfinished-write by parse_client.set_book in "_SCHEMA" "a start notes the indexes"
+  - allow unfinished-write by parse_client.delete_book in "_SCHEMA" "a start notes the indexes"
