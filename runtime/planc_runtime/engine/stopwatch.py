@@ -42,6 +42,7 @@ class Stopwatch:
         self._announced = Phase.BUILD
         self._nested: list[Phase] = []
         self._changes = [(now(), self._announced)]
+        self.followers: list[Callable[[Phase], None]] = []
 
     @contextmanager
     def running(self) -> Iterator[None]:
@@ -74,11 +75,24 @@ class Stopwatch:
         phase = next((each for each in _PRECEDENCE if each in present), present[0])
         if phase is not self._changes[-1][1]:
             self._changes.append((self._now(), phase))
+            for follower in self.followers:
+                follower(phase)
 
 
 def announce(phase: Phase) -> None:
     if stopwatch := _RUNNING.get():
         stopwatch.announce(phase)
+
+
+@contextmanager
+def following_phases(follower: Callable[[Phase], None]) -> Iterator[None]:
+    """Call a function with each phase that begins within a block, also if it is not announced."""
+    followers = stopwatch.followers if (stopwatch := _RUNNING.get()) else []
+    followers.append(follower)
+    try:
+        yield
+    finally:
+        followers.remove(follower)
 
 
 @contextmanager

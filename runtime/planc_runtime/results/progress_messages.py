@@ -37,7 +37,7 @@ class Phase(StrEnum):
     WAIT = "waits of the plan"
     READ = "final reads"
     CHECK = "checks"
-    TRIALS = "trials"
+    TRIALS = "planning and comparing"
     """The time of an `explore together` that none of the following phases has."""
     CALLS = "calls"
     """A request is in flight, or held."""

@@ -24,7 +24,11 @@ from planc.optional.init.project_files import stack_project
 from planc.optional.init.recorded_plan.dates import relative_date
 from planc.optional.init.recorded_plan.plan_printer import RecordedPlan
 from planc.optional.init.recorded_plan.replayed_recording import Purpose, ReplayedRecording, Request
-from planc.optional.init.recorded_plan.replays import _find_purposes, replay_recording
+from planc.optional.init.recorded_plan.replays import (
+    _find_purposes,
+    _without_idle_reads,
+    replay_recording,
+)
 from planc.optional.init.recorded_plan.running_stack import Stores, Touch
 from planc.optional.init.recorded_plan.slow_jobs import find_slow_jobs
 from planc.optional.init.recorded_plan_files import RecordedPlanFiles
@@ -180,13 +184,45 @@ def test_a_marked_value_is_a_secret_if_it_is_needed_and_otherwise_made_up(
         assert shows(str(plan.variables), mark) == (bool(denial) or position.startswith("basic"))
 
 
-def test_a_word_in_a_path_is_a_secret_if_it_is_the_only_key():
+def test_a_word_in_a_path_is_a_secret_if_it_is_the_only_key(capsys):
     marks = {"notes": {"path": "open-sesame"}, "note": {}}
 
     plan, text = replayed_plan(recorded(marks), GuardedNotes(keys_of(marks)))
 
     assert list(plan.variables.values()) == ["open-sesame"]
-    assert "sesame" not in text
+    assert "sesame" not in text + capsys.readouterr().out
+
+
+def test_the_progress_does_not_call_a_word_of_a_path_an_id(capsys):
+    class Nested(Shop):
+        def api(self, method, path, headers, body):
+            if not path.startswith("workspaces/"):
+                return 404, {}
+            headers = {**headers, "x-api-key": API_KEY}
+            return super().api(method, path.removeprefix("workspaces/"), headers, body)
+
+    person = Person()
+    person.send = sender(Nested())
+    person.api("POST", "workspaces/1/boards", {"title": "My plans"})
+    card = {"text": "test", "colour": "red"}
+    person.api("POST", "workspaces/1/boards/1/cards", card)
+
+    replayed_plan(person.exchanges, Nested())
+
+    lines = re.findall("replaying (.*)", capsys.readouterr().out)
+    assert lines[0] == "POST /api/***/1/boards with recorded values"
+    assert lines[-1] == "POST /api/workspaces/1/boards/{id}/cards with other ids"
+
+
+def test_a_repeated_read_has_a_line_only_if_the_first_one_did_not_replay():
+    bearer(person := Person())
+    replayed = replayed_plan(person.exchanges)[0].replayed
+    first = next(each for each in replayed.requests if each.purpose is Purpose.READ)
+    replayed.requests = [first, second := copy.copy(first), copy.copy(first)]
+    assert list(_without_idle_reads(replayed)) == [first]
+
+    first.refusal = "it got 404"
+    assert list(_without_idle_reads(replayed)) == [first, second]
 
 
 def test_a_value_is_kept_if_only_a_later_write_needs_it():

@@ -54,9 +54,12 @@ class RunningScenario:
         """What it is doing, such as "load: crash db"."""
         is_stress = self.run and self.phase == Phase.LOAD
         phase = "load in bursts" if is_stress else self.phase
+        # This phase is only the rest of the time of an `explore together`. The text says more.
+        is_implied = self.text and self.phase == Phase.TRIALS
+        activity = self.text if is_implied else ": ".join(filter(None, (phase, self.text)))
         if self.has_had_stress_run and not self.run and self.phase != Phase.ENDED:
-            phase = f"second run, {phase}"
-        return ": ".join(filter(None, (phase, self.text)))
+            return f"second run, {activity}"
+        return activity
 
 
 @dataclass(slots=True)

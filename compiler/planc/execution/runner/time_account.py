@@ -9,7 +9,14 @@ from typing import NamedTuple
 
 from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced
 
-_WITHOUT_STATEMENTS = (Phase.BUILD, Phase.START, Phase.LOAD, Phase.STOP)
+_WITHOUT_STATEMENTS = (
+    Phase.BUILD,
+    Phase.START,
+    Phase.LOAD,
+    Phase.TRIALS,
+    Phase.INCIDENTS,
+    Phase.STOP,
+)
 
 
 class _Activity(NamedTuple):
@@ -28,7 +35,7 @@ class TimeAccount:
 
     phases: defaultdict[str, float] = field(default_factory=_seconds)
     statements: defaultdict[str, float] = field(default_factory=_seconds)
-    """The seconds of each statement outside of a load, by its text."""
+    """The seconds of each statement outside of a load or an `explore together`, by its text."""
     runs: int = 0
     peak: int = 0
     """The largest number of runs at once."""

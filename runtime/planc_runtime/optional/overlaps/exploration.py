@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from asyncio import CancelledError
-from functools import partial
 from math import inf
 
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.stack_pool import StackPool
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.engine.stopwatch import spending, spends
+from planc_runtime.engine.stopwatch import following_phases, spending, spends
 from planc_runtime.errors import StepFailed
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.optional.databases.contents import DatabaseError
@@ -18,9 +17,9 @@ from planc_runtime.optional.overlaps.earlier_watches import EarlierWatches
 from planc_runtime.optional.overlaps.further_stacks import FirstStack, serve
 from planc_runtime.optional.overlaps.job_finder import NeedsCloserLook
 from planc_runtime.optional.overlaps.missed_jobs import MissedJobs
+from planc_runtime.optional.overlaps.progress import Progress
 from planc_runtime.optional.overlaps.runs import Runner
 from planc_runtime.optional.overlaps.search import Search
-from planc_runtime.optional.overlaps.trials import Subject, Trial
 from planc_runtime.optional.overlaps.worker_start import WorkerStart
 from planc_runtime.plan.overlaps import ExploreTogether
 from planc_runtime.results.progress_messages import Phase
@@ -29,15 +28,23 @@ from planc_runtime.results.progress_messages import Phase
 async def explore(
     config: ScenarioConfig, recorder: Recorder, block: ExploreTogether, search: Search
 ) -> None:
+    progress = Progress(config, is_quiet=recorder.quiet)
+    progress.show("sending the calls in order")
+    search.on_trial = progress.show_trial
     try:
-        await _explore(config, recorder, block, search)
+        with following_phases(progress.note_phase):
+            await _explore(config, recorder, block, search, progress)
     except NeedsCloserLook:
         recorder.notes.needs_closer_look = True
         raise
 
 
 async def _explore(
-    config: ScenarioConfig, recorder: Recorder, block: ExploreTogether, search: Search
+    config: ScenarioConfig,
+    recorder: Recorder,
+    block: ExploreTogether,
+    search: Search,
+    progress: Progress,
 ) -> None:
     session, now = search.runner.session, search.runner.observer.now
     limits = (config.options.overlap_seconds, inf if search.selection else block.seconds)
@@ -51,8 +58,6 @@ async def _explore(
     missed_jobs = MissedJobs(session.job_finder, session.send_again)
     conclusion = Conclusion(config, recorder, block, search, workers, missed_jobs)
     search.on_alarm = conclusion.announce_findings
-    if not recorder.quiet:
-        search.on_trial = partial(_show_progress, config)
     session.job_finder.is_sought = seconds != 0
     # Only a scenario's first block is divided, because a further stack cannot wait for the next.
     pool = None if recorder.notes.explorations else config.options.stack_pool
@@ -77,7 +82,7 @@ async def _explore(
             await first_stack.run()
         elif is_usable and seconds:
             await search.run_for(began + session.job_finder.seconds, seconds)
-        recorder.show_phase(Phase.TRIALS, block.location)
+        progress.show("the checks after the last trial")
         await workers.review(session.entries.values())
         if is_usable and seconds != 0 and not search.has_new_finding():
             await _find_missed_jobs(search, workers, missed_jobs)
@@ -131,9 +136,3 @@ async def _check_run_in_order(runner: Runner) -> None:
         await runner.session.finish()
     violations = await runner.invariants.violations(runner.session.last_stage(), ())
     runner.invariants.note_in_series(violations, "the calls in order")
-
-
-def _show_progress(config: ScenarioConfig, subject: Subject, trial: Trial) -> None:
-    calls = " with ".join(entry.call.name for entry in subject.entries)
-    incident = f" under `{trial.incident.describe()}`" if trial.incident else ""
-    config.show_phase(Phase.INCIDENTS if incident else Phase.TRIALS, f"{calls}{incident}")

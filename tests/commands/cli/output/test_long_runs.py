@@ -58,6 +58,19 @@ def test_the_account_of_a_real_run_replaces_that_of_its_messages():
     assert describe_time(progress.time, 9) == "9 s in 1 run (restoring tables 6 s, calls 3 s)"
 
 
+def test_an_exploration_shows_its_work_and_is_not_the_longest_wait():
+    progress = progress_of(
+        (0, ScenarioStarted("a")),
+        (0, ScenarioAdvanced("a", Phase.INCIDENTS, "api.pay under `crash db`")),
+        (30, ScenarioAdvanced("a", Phase.TRIALS, "sending the calls in order")),
+    )
+    assert progress.running["a"].activity == "sending the calls in order"
+    progress.time.close(50)
+    assert describe_time(progress.time, 50) == (
+        "50 s in 1 run (incidents 30 s, planning and comparing 20 s)"
+    )
+
+
 def test_the_phases_of_a_profile_share_one_account():
     result = combine([RunResult(0, two_scenarios(), 20, interrupted=False) for _ in range(2)])
     line = describe_time(result.progress.time, result.wall)

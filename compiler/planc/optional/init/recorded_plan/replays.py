@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from urllib.parse import unquote
 
-from planc.optional.init.binding.credentials import Credentials
+from planc.optional.init.binding.credentials import Credentials, occurs_in
 from planc.optional.init.binding.nouns import ID, USER, VERBS, path_noun, path_words, short_name
 from planc.optional.init.binding.offers import Page
 from planc.optional.init.binding.shapes import is_plain, is_trivial
@@ -55,20 +55,21 @@ def replay_recording(
     credentials = Credentials(dict(variables))
     replayed = first_draft(recording, credentials)
     player, values = Player(replayed, stack), PrivateValues(replayed, credentials)
+    progress = partial(_show_progress, show, credentials)
     if recording.is_guessed:
         _publish(replayed)
     start = None if first_state is None else Moment(first_state, {}, {})
     if start is not None:
         player.return_to(start)
-        ReferenceReplay(replayed, player).run(partial(_show_progress, show, "recorded values"))
+        ReferenceReplay(replayed, player).run(partial(progress, "recorded values"))
         player.return_to(start)
     made_up_replay = MadeUpReplay(replayed, player, values, start)
-    made_up_replay.run(partial(_show_progress, show, "made-up values"))
+    made_up_replay.run(partial(progress, "made-up values"))
     for slot in replayed.bound.slots:
         if slot.recorded not in credentials.found:
             _spell_out_default(slot, player)
     if start is not None:
-        _check_ids(replayed, stack, player, start, show)
+        _check_ids(replayed, stack, player, start, partial(progress, "other ids"))
     values.finish()
     private_words = replayed.private_words
     for request in replayed.requests:
@@ -86,9 +87,7 @@ def replay_recording(
     for request in replayed.requests:
         request.user = request.user if player.cookies or replayed.refused_writes else None
         request.refusal = _without_private_paths(request.refusal, private_words)
-    replayed.actions = in_actions(
-        replayed, stack, start, partial(_show_progress, show, "the plan's calls")
-    )
+    replayed.actions = in_actions(replayed, stack, start, partial(progress, "the plan's calls"))
     for each in filter(None, (replayed, replayed.actions)):
         each.requests = list(_without_idle_reads(each))
     return replayed
@@ -99,21 +98,32 @@ def _check_ids(
     stack: RunningStack,
     player: Player,
     start: Moment,
-    show: Callable[[str], None],
+    on_request: Callable[[Request], None],
 ) -> None:
     end, replay = player.now(), IdReplay(replayed, player)
     if replay.requests:
         player.return_to(start)
         if stack.spread_ids(start.state, end.state):
-            replay.run(partial(_show_progress, show, "other ids"))
+            replay.run(on_request)
         player.return_to(end)
 
 
-def _show_progress(show: Callable[[str], None], kind: str, request: Request) -> None:
+def _show_progress(
+    show: Callable[[str], None], credentials: Credentials, kind: str, request: Request
+) -> None:
     if not request.step.is_read:
-        # A label spells out the constant parts of a path, one of which may be a secret.
-        path = "/".join(part if isinstance(part, str) else "{id}" for part in request.step.path)
+        path = "/".join(map(partial(_shown_part, credentials), request.step.path))
         show(f"  replaying {request.step.method} {request.step.routed(f'/{path}')} with {kind}")
+
+
+def _shown_part(credentials: Credentials, part: str | Slot) -> str:
+    """A recorded word of a path may be a secret, until a replay has shown that it is none."""
+    if isinstance(part, Slot) and part.origin == Fixed(part.recorded):
+        value = str(part.recorded)
+        if not (part.is_choice or is_trivial(value)) or occurs_in(value, credentials.found):
+            return "***"
+    constant = as_constant(part)
+    return constant if isinstance(constant, str) else "{id}"
 
 
 def _publish(replayed: ReplayedRecording) -> None:
@@ -236,6 +246,7 @@ def _without_idle_reads(replayed: ReplayedRecording) -> Iterator[Request]:
             request.user,
             step.entry_point,
             step.label,
+            bool(request.refusal),
             *(slot.recorded for slot in step.slots),
             *cookies,
         )
