@@ -15,7 +15,7 @@ from planc_runtime.results.account_rows import account_rows, fault_text, replica
 from planc_runtime.results.failure_order import in_order_seen
 from planc_runtime.results.story import WITHOUT_SERVICE, Story
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import DIFFERENCES, ResultKind
 
 _IN_FULL, LISTED = 3, 6
 """The number of failures that are reported in full, and at all."""
@@ -100,9 +100,12 @@ def stories_of(summary: ScenarioSummary) -> list[ReportedStory]:
     reported: list[ReportedStory] = []
     for rounds in by_statement(failures_of(summary)):
         # A run that passes does not pay for this import.
-        from planc_runtime.results.story_builder import story_of
+        from planc_runtime.results.story_builder import stories_of_differences, story_of
 
         first = rounds[0]
+        if DIFFERENCES in first.data:
+            reported += (ReportedStory(each, rounds) for each in stories_of_differences(first))
+            continue
         # The faults and the errors of a scenario's other run are not stored.
         faults, errors = ([], []) if first.run else (summary.faults, summary.errors)
         story = first.story or story_of(first, faults, errors)

@@ -21,9 +21,11 @@ from planc_runtime.results.property_definitions import meaning
 from planc_runtime.results.story import EVIDENCE_LINES, WITHOUT_SERVICE, Story
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary
 from planc_vocabulary.result_kinds import (
+    DIFFERENCES,
     FAULTS_SINCE,
     LOST,
     NODE,
+    OTHER_DOUBTS,
     PERIOD,
     ROLE_READINGS,
     ResultKind,
@@ -42,7 +44,7 @@ def story_of(
 ) -> Story:
     """Tell a result that is no pass, given the faults of its run and the errors of its loads."""
     if failure.kind is ResultKind.RACE:
-        return _race(failure)
+        return _race(failure.line, failure.measured, failure.data)
     faults = fault_selection.disturbances(faults)
     witness = failure.witness or _witness_in(failure)
     chosen = _faults(failure, witness, faults)
@@ -200,15 +202,23 @@ def _end(operation: _Operation) -> float:
 # --- findings of `explore together` ---
 
 
-def _race(failure: ExpectationSummary) -> Story:
-    requests, *statements, responses = failure.data.get("telling") or failure.data["side_by_side"]
+def stories_of_differences(block: ExpectationSummary) -> list[Story]:
+    """Tell each trial that has made a block inconclusive like a race, and then the other doubts."""
+    stories = [_race(each["line"], each["measured"], each) for each in block.data[DIFFERENCES]]
+    if others := block.data[OTHER_DOUBTS]:
+        stories.append(Story(line=block.line, promise=block.text, measured=others))
+    return stories
+
+
+def _race(location: str, measured: str, data: Mapping[str, Any]) -> Story:
+    requests, *statements, responses = data.get("telling") or data["side_by_side"]
     letters = ("A: ", "B: ") if len(requests) > 1 else ("",)
     return Story(
-        line=failure.line,
+        line=location,
         promise="overlapping requests act as if one followed the other"
         if len(requests) > 1
         else "an interrupted request takes effect once or not at all",
-        measured=failure.measured,
+        measured=measured,
         exchanges=[
             Exchange(request.removeprefix(letter), response.removeprefix("-> "))
             for letter, request, response in zip(letters, requests, responses, strict=True)
@@ -219,7 +229,7 @@ def _race(failure: ExpectationSummary) -> Story:
             for letter, text in zip(letters, line, strict=True)
             if text
         ],
-        found=failure.data["rows"],
-        xfails=failure.data.get("xfails", []),
-        replay=failure.data["replay"],
+        found=data["rows"],
+        xfails=data.get("xfails", []),
+        replay=data["replay"],
     )

@@ -4,6 +4,8 @@ from functools import partial
 
 import pytest
 
+from planc_runtime.results.failure_text import failure_lines
+
 from . import test_explore_together
 from .test_explore_together import findings, races
 
@@ -227,3 +229,10 @@ def test_a_read_that_stays_stale_is_inconclusive_until_a_line_decides(tmp_path):
 
     assert summary.verdict == "inconclusive"
     assert 'allow stale-read by api.copies "REASON"' in summary.because
+    assert "--calls api." in summary.replay
+    printed = "\n".join(each.text for each in failure_lines(summary))
+    files = (tmp_path / "reports/office" / name for name in ("junit.xml", "index.html"))
+    for view in (printed, *(each.read_text() for each in files)):
+        for evidence in ("POST /lend", "in series:", "watched it", "usual remedy", "--calls api."):
+            assert evidence in view
+    assert "order:" in printed

@@ -74,6 +74,15 @@ class CacheEntries:
             return True
         return False if all(each.seconds_left > seconds for each in keys.values()) else None
 
+    async def seconds_left(self, stage: Stage, read: Entry) -> float | None:
+        """Return how long the present answer to a read stays, if a single entry has it."""
+        if read not in self._other_keys:
+            return None
+        keys = await self._keys_of(stage, read)
+        entries = [use for key, use in keys.items() if key not in self._other_keys[read]]
+        is_certain = len(entries) == 1 and entries[0].is_only_fetched
+        return entries[0].seconds_left if is_certain else None
+
     async def _keys_of(self, stage: Stage, read: Entry) -> dict[_Key, _Use]:
         """Send a read, and return the keys that it names. Any refusal of Redis leaves none."""
         if not (servers := list(filter(self._is_redis, self.services.topology.nodes()))):

@@ -60,7 +60,8 @@ class CacheFill:
         for pause in (0.0, CLOCK_STEP):
             await asyncio.sleep(pause)
             run = await runner.alone(self._start, self._write)
-            if runner.session.has_incidents:
+            # Without incidents, only the evidence of a confirmed alarm needs the entry.
+            if runner.session.has_incidents or runner.is_patient:
                 await self._cache.learn(run.stage, [self._read])
             self._views += [await self._view(run.stage) for _ in range(2)]
         return runner.has_worked(run)
@@ -91,6 +92,8 @@ class CacheFill:
         alarm = Alarm(Harm.STALE_READ, self._read, trial, run, (), {}, order, held)
         alarms = alarm.of_violations(await runner.violations(run))
         if not alarms and (telltale := await self._lasting_telltale(run)):
+            lifetime = await self._cache.seconds_left(run.stage, self._read)
+            telltale = telltale._replace(seconds_left=lifetime)
             kind = Advisory.REPAIRED if await self._expires(run) else alarm.kind
             alarms.append(replace(alarm, kind=kind, telltale=telltale))
         await self._empty_cache()

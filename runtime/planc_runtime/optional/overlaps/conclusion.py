@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from planc_runtime.clients.exchange_text import error_text, exchange_of
 from planc_runtime.engine import replay_command
@@ -32,7 +32,13 @@ from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.overlaps import ExploreTogether, KnownHarm
 from planc_vocabulary.overlaps import ADVISORY, UNTESTED, Harm
 from planc_vocabulary.phrases import first_few, plural
-from planc_vocabulary.result_kinds import REFUSED_CALL, ResultKind, Routine
+from planc_vocabulary.result_kinds import (
+    DIFFERENCES,
+    OTHER_DOUBTS,
+    REFUSED_CALL,
+    ResultKind,
+    Routine,
+)
 
 TEXT = "explore together"
 _LISTED = 6
@@ -98,7 +104,8 @@ class Conclusion:
         self.record_findings()
         self._record_invariants()
         findings, has_failed = self._findings(), self.recorder.has_failed
-        tally, doubts = self.search.tally, list(self._doubts())
+        tally, differences = self.search.tally, list(self._differences())
+        doubts = list(self._doubts())
         untested = list(calls_without_a_run(self.search, self.recorder.line_of))
         stacks = [self.observations(), *self.of_further_stacks.values()]
         gaps = (gap for each in stacks for gap in each.gaps)
@@ -115,7 +122,8 @@ class Conclusion:
             if self.search.selection or any(known is each for _, each in findings):
                 continue
             has_aimed = tally.done[Method.HOLD] or tally.done[Method.LOCKED_ROWS]
-            if untested or doubts or tally.left_out or tally.void or not has_aimed:
+            is_open = untested or differences or doubts
+            if is_open or tally.left_out or tally.void or not has_aimed:
                 remarks.append(f"the known {known.harm} by {known.call} did not show in this run")
             else:
                 verdict = Verdict(Result.PASSED, "no trial has shown it")
@@ -124,28 +132,32 @@ class Conclusion:
         measured = f"{plural(tally.done.total(), 'trial')}: {', '.join(kinds)}".removesuffix(": ")
         writes = (each.call.name for each in self.search.runner.session.writes)
         account = dict.fromkeys(writes, _TESTED) | {e.call: e.reason for e in untested}
-        data = {
+        data: dict[str, Any] = {
             "trials": tally.done.total(),
             "trials_left": tally.left_out,
             "writes": account,
             "stacks": len(stacks),
             "trial_list": [each._asdict() for each in tally.listed],
-            "advisories": [
-                {"headline": finding_text.headline(each), "evidence": finding_text.evidence(each)}
-                for each in (*self._undecided(), *advisories)
-            ],
         }
         tested = [name for name, state in account.items() if state is _TESTED]
         if any(each.is_refused for each in unaccepted):
             data[REFUSED_CALL] = True
         if tested and tally.done and not self.search.selection:
             remarks.insert(0, Routine(f"tested: {', '.join(tested)}"))
-        reasons = [*_gap_texts(unaccepted, with_line=True), *doubts]
+        gap_texts = list(_gap_texts(unaccepted, with_line=True))
+        reasons = [*gap_texts, *(text for _, text in differences), *doubts]
         is_excused = is_dry and (untested or self.config.declaration.idle_faults) and not unaccepted
         if reasons and not (has_failed or is_excused):
+            if differences:
+                data[DIFFERENCES] = [self._difference_data(*each) for each in differences]
+                data[OTHER_DOUBTS] = "; ".join([*gap_texts, *doubts])
+            if len(differences) == len(reasons) == 1:
+                self.recorder.summary.replay = data[DIFFERENCES][0]["replay"]
+            data["advisories"] = _with_evidence(advisories)
             verdict = Verdict(Result.INCONCLUSIVE, "; ".join(reasons), data=data, remarks=remarks)
         else:
             remarks = [Routine(f"`{TEXT}` ran {measured}"), *reasons, *remarks]
+            data["advisories"] = _with_evidence([*self._undecided(), *advisories])
             verdict = Verdict(Result.PASSED, measured, data=data, remarks=remarks)
             if all(known for _, known in findings):
                 verdict = verdict.excused_by(*excuses_of(tally))
@@ -163,27 +175,32 @@ class Conclusion:
         options, summary = self.config.options, self.recorder.summary
         return replay_command.command(summary, options.stretch, options.allow_hosts, alarm.calls)
 
-    def _verdict(self, alarm: Alarm, known: KnownHarm | None) -> Verdict:
+    def _race_data(self, alarm: Alarm) -> dict[str, Any]:
         excerpt = finding_text.side_by_side(alarm, is_whole=False)
-        rows = list(finding_text.rows(alarm))
-        is_harm = isinstance(alarm.kind, Harm)
-        xfails = list(self._xfails(alarm)) if is_harm and not known else []
-        data = {
+        data: dict[str, Any] = {
             "calls": alarm.calls,
             "tables": alarm.tables,
             "replay": self._replay(alarm),
             "side_by_side": finding_text.side_by_side(alarm, is_whole=True),
             "telling": excerpt,  # Stored summaries have this key.
-            "rows": rows,
-            "xfails": xfails,
+            "rows": list(finding_text.rows(alarm)),
         }
         if alarm.trial.incident is not None:
             data["incident"] = alarm.trial.incident.describe()
+        return data
+
+    def _difference_data(self, alarm: Alarm, text: str) -> dict[str, Any]:
+        line = self.recorder.line_of(_location_of(alarm))
+        return {"line": line, "measured": text, **self._race_data(alarm)}
+
+    def _verdict(self, alarm: Alarm, known: KnownHarm | None) -> Verdict:
+        is_harm = isinstance(alarm.kind, Harm)
+        xfails = list(self._xfails(alarm)) if is_harm and not known else []
         return Verdict(
             Result.FAILED,
             finding_text.headline(alarm),
             evidence=[*finding_text.evidence(alarm), *xfails],
-            data=data,
+            data={**self._race_data(alarm), "xfails": xfails},
             kind=ResultKind.RACE,
             symptom=alarm.symptom,
         )
@@ -225,19 +242,23 @@ class Conclusion:
             if location not in invariants.broken:
                 self.recorder.record_expectation(location, TEXT, verdict)
 
-    def _doubts(self) -> Iterator[str]:
-        """Yield the reasons why a pass would claim more than the trials have shown."""
-        tally, session = self.search.tally, self.search.runner.session
+    def _differences(self) -> Iterator[tuple[Alarm, str]]:
+        """Yield the alarms that neither fail nor allow a pass, each with the reason."""
         undecided = [each for each in self.search.alarms if each.is_undecided]
         for alarm in self._undecided():
-            yield finding_text.question(alarm, list(filter(alarm.has_cause_of, undecided)))
-        for alarm, known in findings_among(tally.unconfirmed, self.block.known):
+            yield alarm, finding_text.question(alarm, list(filter(alarm.has_cause_of, undecided)))
+        for alarm, known in findings_among(self.search.tally.unconfirmed, self.block.known):
             alike = (each for each in self._harms() if each.kind is alarm.kind)
             if known is None and not any(map(alarm.has_cause_of, alike)):
-                yield (
+                text = (
                     f"a trial went wrong once and could not be repeated: {alarm.symptom} by "
                     f"{alarm.culprit.call.name}; try `{self._replay(alarm)}`"
                 )
+                yield alarm, text
+
+    def _doubts(self) -> Iterator[str]:
+        """Yield the other reasons why a pass would claim more than the trials have shown."""
+        tally, session = self.search.tally, self.search.runner.session
         for number, failure in self.lost_stacks.items():
             if failure:
                 yield f"the scenario failed on a further stack (see stack-{number}): {failure}"
@@ -349,6 +370,13 @@ class Conclusion:
             yield f"got a server error in order, and worked at another attempt: {_listed(broken)}"
         if random := observer.relevance.random_columns:
             yield f"not compared, because they differ between equal runs: {_listed(random)}"
+
+
+def _with_evidence(alarms: Sequence[Alarm]) -> list[dict[str, object]]:
+    return [
+        {"headline": finding_text.headline(each), "evidence": finding_text.evidence(each)}
+        for each in alarms
+    ]
 
 
 def _advisory_line(alarm: Alarm) -> str:

@@ -6,6 +6,7 @@ import json
 import re
 from collections.abc import Iterator, Sequence
 from decimal import Decimal
+from math import inf
 from typing import Any
 
 from planc_runtime.clients.exchange_text import exchange_of
@@ -119,7 +120,7 @@ def _occasion(alarm: Alarm) -> str:
 
 
 def _consequence(alarm: Alarm) -> str:
-    place = _name_of(alarm.places[0]) if alarm.places else "a response"
+    place = _name_of(alarm.places[0]) if alarm.places else _wrong_response(alarm)
     read = alarm.telltale.read.call.name if alarm.telltale else ""
     if isinstance(kind := alarm.kind, Violation):
         return f"the invariant is false: {kind.measured}"
@@ -153,7 +154,7 @@ def _consequence(alarm: Alarm) -> str:
                 f"which does not expire within {LONGEST_REPAIR:g} s"
             )
         case Harm.STALE_READ:
-            return f"{read} keeps returning the old data for 5 s"
+            return f"{read} keeps returning the old data"
         case Advisory.REPAIRED if alarm.telltale:
             return f"{read} returns the old data until that expires"
         case Harm.NO_RECOVERY if not alarm.broken:
@@ -206,6 +207,13 @@ def _consequence(alarm: Alarm) -> str:
             return f"{place} does not end as usual, which no read of the block shows"
         case Advisory.REMAINDER:
             return "it leaves a part of its rows, which breaks no read of the block"
+
+
+def _wrong_response(alarm: Alarm) -> str:
+    """A read that follows the trial may have got it, instead of one of the trial's own calls."""
+    call = alarm.telltale.read if alarm.telltale else next(iter(alarm.broken), None)
+    names = [call.call.name] if call else dict.fromkeys(alarm.calls)
+    return f"the response of {' or '.join(names)}"
 
 
 def _unfinished(alarm: Alarm, place: str) -> str:
@@ -329,8 +337,18 @@ def rows(alarm: Alarm) -> Iterator[str]:
         yield excerpt(f"{field} in the response to {exchange_of(telltale.reply).request}")
         yield f"  in series: {excerpt(', '.join(telltale.in_series))}"
         yield f"  now:       {excerpt(', '.join(telltale.now)) or 'none'}"
+        yield from _lifetime(alarm, telltale.seconds_left)
     if isinstance(alarm.kind, Harm):
         yield f"usual remedy: {_remedy(alarm, alarm.kind)}"
+
+
+def _lifetime(alarm: Alarm, seconds_left: float | None) -> Iterator[str]:
+    if seconds_left == inf:
+        yield "Redis keeps that response without an expiry"
+    elif seconds_left is not None:
+        yield f"Redis keeps that response for another {seconds_left:,.0f} s"
+    elif alarm.kind is Harm.STALE_READ and alarm.trial.incident is None:
+        yield "planc watched it for at least 5 s, and it may stay much longer"
 
 
 def _remedy(alarm: Alarm, harm: Harm) -> str:

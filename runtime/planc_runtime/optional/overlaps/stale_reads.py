@@ -90,7 +90,8 @@ class StaleReads:
                     # An unconfirmed alarm costs only its confirmation, which waits for longer.
                     if self.runner.is_patient or left < 0:
                         incidents.stale_reads.add(last.read)
-                    return Lag(last, has_ended=False)
+                    lifetime = await self._entries.seconds_left(stage, last.read)
+                    return Lag(last._replace(seconds_left=lifetime), has_ended=False)
             await asyncio.sleep(_POLL)
         if last is None or now() < began + _BRIEF:
             return None

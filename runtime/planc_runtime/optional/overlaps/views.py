@@ -34,6 +34,8 @@ class Telltale(NamedTuple):
     path: Path
     now: Sequence[str]
     in_series: Sequence[str]
+    seconds_left: float | None = None
+    """How long Redis still keeps that response, if planc has found its entry."""
 
 
 class Views:

@@ -3,17 +3,21 @@
 import re
 from collections import Counter
 from dataclasses import replace
+from math import inf
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
+from planc_runtime.optional.overlaps import finding_text
 from planc_runtime.optional.overlaps.accounting import Gap
 from planc_runtime.optional.overlaps.changes import Aspect, Place
 from planc_runtime.optional.overlaps.conclusion import Conclusion
 from planc_runtime.optional.overlaps.excused import excuses_of
-from planc_runtime.optional.overlaps.finding_text import question
+from planc_runtime.optional.overlaps.finding_text import headline, question
 from planc_runtime.optional.overlaps.job_finder import JobFinder
 from planc_runtime.optional.overlaps.trials import (
+    Advisory,
     Alarm,
     Excusal,
     Excuse,
@@ -22,6 +26,7 @@ from planc_runtime.optional.overlaps.trials import (
     Trial,
     findings_among,
 )
+from planc_runtime.optional.overlaps.views import Telltale
 from planc_runtime.plan.overlaps import CallRule
 from planc_vocabulary.overlaps import ADVISORY, UNTESTED, Harm
 
@@ -107,9 +112,34 @@ def test_a_known_harm_excuses_no_unconfirmed_one_of_another_kind(monkeypatch):
     )
 
     block, workers = SimpleNamespace(known=[line], incidents=()), SimpleNamespace(late=())
-    [doubt] = Conclusion(None, None, block, search, workers, None)._doubts()
+    [(alarm, doubt)] = Conclusion(None, None, block, search, workers, None)._differences()
 
+    assert alarm is LOST
     assert "lost-update by api.vote" in doubt
+
+
+def test_a_response_that_was_wrong_once_is_named():
+    read = Mock(**{"call.name": "api.results"})
+    once = after_crash(Advisory.NOT_RECURRING, [])
+    telltale = Telltale(read, None, (), [], [])
+
+    assert "the response of api.vote was wrong once" in headline(once)
+    for alarm in (replace(once, telltale=telltale), replace(once, broken={read: None})):
+        assert "the response of api.results was wrong once" in headline(alarm)
+
+
+@pytest.mark.parametrize(
+    ("seconds_left", "words"),
+    [(594.2, "for another 594 s"), (inf, "without an expiry"), (None, "watched it for at least")],
+)
+def test_a_stale_read_says_how_long_it_stays(seconds_left, words, monkeypatch):
+    monkeypatch.setattr(finding_text, "exchange_of", lambda _: Mock(request="GET /votes"))
+    telltale = Telltale(VOTE, None, ("count",), ["1"], ["2"], seconds_left)
+    alarm = replace(LOST, kind=Harm.STALE_READ, places=(), telltale=telltale)
+
+    *_, lifetime, _remedy = finding_text.rows(alarm)
+
+    assert words in lifetime
 
 
 @pytest.mark.parametrize(("table", "accepts"), [("votes", True), ("polls", False), (None, False)])
