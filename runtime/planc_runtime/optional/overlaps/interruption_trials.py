@@ -139,7 +139,12 @@ class Interruptions:
         return alarms
 
     def _is_needed(self, trial: Trial) -> bool:
-        """A second commit that the first run did not have may have been that of a timer."""
+        """A timer may have fired during the run from which the trial's statement was chosen."""
+        session = self._runner.session
+        if trial.point is not None and trial.point.statement.changes:
+            [kind] = session.ledger.kinds_of([trial.point.statement])
+            if kind.sql and kind in session.job_finder.periodic_writes.idle:
+                return False
         if trial.method is Method.CRASH:
             return bool(gaps_between_commits(list(points_of(self._entry.trace))))
         return trial.rank.round is not Round.FURTHER
