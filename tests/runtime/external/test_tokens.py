@@ -106,7 +106,8 @@ def test_a_load_that_would_get_its_own_processes_is_watched_too(project: Project
 
 
 def test_a_load_that_works_gets_its_fault(project: Project) -> None:
-    project.write(f"run registers for 1s {{ {FAULT} }}; expect ready(n1)")
+    # Without a rate, a fast host ends the load's 60 operations before the fault has begun.
+    project.write(f"run registers for 1s at 50/s {{ {FAULT} }}; expect ready(n1)")
     summary = project.run()
     assert summary.verdict == "passed", summary.because
     assert len(summary.faults) == 1
