@@ -12,7 +12,6 @@ from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import in_plain_words
 from planc_runtime.results.account_rows import account_rows, fault_text, replica_rows
-from planc_runtime.results.failure_order import in_order_seen
 from planc_runtime.results.story import WITHOUT_SERVICE, Story
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.result_kinds import DIFFERENCES, ResultKind
@@ -81,7 +80,11 @@ def failures_of(summary: ScenarioSummary) -> list[ExpectationSummary]:
     """
     known = [Result.XFAILED] if summary.verdict is ScenarioVerdict.XFAILED else []
     results = (Result.FAILED, *known, Result.INCONCLUSIVE)
-    groups = ([e for e in summary.expectations if e.result is result] for result in results)
+    groups = [[e for e in summary.expectations if e.result is result] for result in results]
+    if not any(groups):
+        return []
+    from planc_runtime.results.failure_order import in_order_seen
+
     return [each for group in groups for each in in_order_seen(group)]
 
 

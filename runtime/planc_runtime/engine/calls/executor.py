@@ -23,6 +23,7 @@ from planc_runtime.clients.exchange_text import content_of, exchange_of, step_ex
 from planc_runtime.clients.flow_steps import flow_steps
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.http_encoder import InvalidRequest
+from planc_runtime.clients.http_step_client import send
 from planc_runtime.clients.spec import Command, OperationSpec
 from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.clients.tcp_connection import host_port
@@ -351,8 +352,6 @@ class CallExecutor:
         certificates = self.certificates
         tls = certificates.anonymous() if certificates.wanted() else None
         request_line = f"{request.method} {request.path}"
-        from planc_runtime.clients.http_step_client import send
-
         target, cuts = self._node_at(request.path), self.topology.watched_cuts()
         node = target.display_name if target else ""
 
