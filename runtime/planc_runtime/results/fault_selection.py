@@ -42,10 +42,15 @@ def overlapping(faults: Faults, start: float, end: float) -> list[FaultSummary]:
 def between_answers(witness: Witness, faults: Faults) -> list[FaultSummary]:
     """Return the faults between the last right answer and the first wrong one."""
     between = overlapping(faults, witness.right_at, witness.wrong_at)
-    if between and witness.is_loss and witness.since is None:
+    if not between:
+        return []
+    if witness.is_loss and witness.since is None:
         # Nothing shows that the node was still up to date when the write was sent.
         return overlapping(faults, witness.sent - _NEAR, witness.wrong_at)
-    return between
+    # A node with damaged files can answer rightly, from its leader or its memory, until a later
+    # fault makes it use them.
+    since_write = overlapping(faults, min(witness.sent, witness.right_at), witness.wrong_at)
+    return [each for each in since_write if each in between or each.kind in kinds.DAMAGING]
 
 
 def suspects(witness: Witness, faults: Faults) -> list[FaultSummary]:

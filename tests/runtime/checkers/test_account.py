@@ -32,7 +32,9 @@ def at(time: float, f: str, *args: Any, on: str = "n1", value: Any = None) -> Op
     return op(round(time * 10), f, *args, at=(time, time + 0.01), node=on, value=value)
 
 
-def account(check: str, *operations: Operation) -> dict[str, str]:
+def account(
+    check: str, *operations: Operation, faults: list[FaultSummary] = FAULTS
+) -> dict[str, str]:
     """Return the text of each label, for a history with three faults."""
     recorded = history(*operations)
     verdict = HISTORY_CHECKS[check](recorded, options={}, budget=Budget())
@@ -43,7 +45,7 @@ def account(check: str, *operations: Operation) -> dict[str, str]:
         witness = replace(witness, replicas=replicas_of(*found, witness.read_at, NODES))
     failure = ExpectationSummary(line="a.plan:1", text=check, result=Result.FAILED, witness=witness)
     rows: dict[str, str] = {}
-    for label, text in evidence_rows(story_of(failure, FAULTS)):
+    for label, text in evidence_rows(story_of(failure, faults)):
         rows[label] = f"{rows[label]} | {text}" if label in rows else text
     return rows
 
@@ -82,6 +84,25 @@ def test_only_the_fault_between_the_two_answers_is_named(check: str, kind: str) 
     assert named(rows) == [20]
     assert "from 25.000" in rows["found"]
     assert rows["finally"].startswith("lost on every node")
+
+
+@pytest.mark.parametrize(
+    ("kind", "written_at", "suspects"),
+    [("flip_bits", 1, [10, 20]), ("flip_bits", 12, [20]), ("pause", 1, [20])],
+)
+def test_a_right_answer_does_not_clear_damage_to_the_files_of_a_write(
+    kind: str, written_at: float, suspects: list[float]
+) -> None:
+    rows = account(
+        LOST,
+        at(written_at, "write", "x", 1),
+        at(15, "read", "x", value=1),
+        at(25, "read", "x"),
+        *(at(40, "final_read", "x", on=node) for node in NODES),
+        faults=[FAULTS[0].model_copy(update={"kind": kind}), *FAULTS[1:]],
+    )
+
+    assert named(rows) == suspects
 
 
 def test_the_earliest_violation_may_be_on_a_later_key() -> None:
