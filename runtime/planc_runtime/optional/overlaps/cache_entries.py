@@ -64,24 +64,26 @@ class CacheEntries:
 
     async def expires_within(self, stage: Stage, read: Entry, seconds: float) -> bool | None:
         """Return whether the present answer to a read ends in time, or None if that is unknown."""
-        if read not in self._other_keys:
-            return None
-        keys = await self._keys_of(stage, read)
-        entries = [use for key, use in keys.items() if key not in self._other_keys[read]]
+        entries, others = await self._uses_of(stage, read)
         if not entries:
             return None
         if all(each.is_only_fetched and each.seconds_left <= seconds for each in entries):
             return True
-        return False if all(each.seconds_left > seconds for each in keys.values()) else None
+        return False if all(each.seconds_left > seconds for each in entries + others) else None
 
     async def seconds_left(self, stage: Stage, read: Entry) -> float | None:
         """Return how long the present answer to a read stays, if a single entry has it."""
-        if read not in self._other_keys:
-            return None
-        keys = await self._keys_of(stage, read)
-        entries = [use for key, use in keys.items() if key not in self._other_keys[read]]
+        entries, _ = await self._uses_of(stage, read)
         is_certain = len(entries) == 1 and entries[0].is_only_fetched
         return entries[0].seconds_left if is_certain else None
+
+    async def _uses_of(self, stage: Stage, read: Entry) -> tuple[list[_Use], list[_Use]]:
+        """Send a cached read, and return how it uses its entries and its other keys."""
+        if (other_keys := self._other_keys.get(read)) is None:
+            return [], []
+        uses = await self._keys_of(stage, read)
+        entries = [use for key, use in uses.items() if key not in other_keys]
+        return entries, [use for key, use in uses.items() if key in other_keys]
 
     async def _keys_of(self, stage: Stage, read: Entry) -> dict[_Key, _Use]:
         """Send a read, and return the keys that it names. Any refusal of Redis leaves none."""

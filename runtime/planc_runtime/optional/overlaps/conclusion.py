@@ -307,9 +307,10 @@ class Conclusion:
             yield f"taken for reads, because they changed no record: {_listed(idle)}"
         if saving := [each.call.name for each in session.get_writes.reads_with_changes()]:
             yield (
-                "taken for reads, because they only keep a count, a time, a log or a cache: "
-                f"{_listed(saving)}; to test a GET as a write, give its operation a parameter "
-                "`other mark` and `unknown when code >= 400`, and pass any value"
+                "taken for reads, because they only keep a count, a time, a log, a cache, "
+                f"statistics or a form's token: {_listed(saving)}; to test a GET as a write, "
+                "give its operation a parameter `other mark` and `unknown when code >= 400`, "
+                "and pass any value"
             )
         if timed := sorted(map(_timed_text, observer.relevance.timed)):
             yield f"not tested: what a timer or an unknown job does to {_listed(timed)}"
