@@ -13,7 +13,8 @@ filled in, and with the verdict of its first scenario.
 
 `ninth_release/learned/ledger` is the plan of a recording of 0.9.0, with an incident in its block.
 `tenth_release/learned/ledger` is the same recording with 0.9.5 (8e6c2b48), and has a `setup once`.
-`eleventh_release/learned/ledger` is that of 0.10.0 (a5dba293).
+`eleventh_release/learned/ledger` is that of 0.10.0 (a5dba293), and `twelfth_release/learned/ledger`
+that of 0.11.0.
 """
 
 import json
@@ -40,6 +41,7 @@ LEARNED = {
     "ledger-0.9.0": "ninth_release/learned/ledger",
     "ledger-0.9.5": "tenth_release/learned/ledger",
     "ledger-0.10.0": "eleventh_release/learned/ledger",
+    "ledger-0.11.0": "twelfth_release/learned/ledger",
 }
 COMMANDS = {
     "stored": ("pytest", "-q", *STORED_MODULES, "--planc-backend", "local", "generated"),
@@ -96,6 +98,8 @@ def test_the_stored_checksums_tell_an_edit_from_a_learned_line(project: Path) ->
         ("ledger-0.9.0", "stored"),
         ("ledger-0.9.5", "stored"),
         ("ledger-0.10.0", "stored"),
+        ("ledger-0.11.0", "stored"),
+        pytest.param("ledger-0.11.0", "recompiled", marks=pytest.mark.nightly),
         pytest.param("ledger-0.10.0", "recompiled", marks=pytest.mark.nightly),
         pytest.param("ledger-0.9.5", "recompiled", marks=pytest.mark.nightly),
         pytest.param("cluster-0.8.0", "recompiled", marks=pytest.mark.nightly),

@@ -1,4 +1,4 @@
-"""The scenarios of recovery of releases 0.6.0 to 0.10.0 keep their verdicts, loads and reports.
+"""The scenarios of recovery of releases 0.6.0 to 0.11.0 keep their verdicts, loads and reports.
 
 In 0.6.0, `plans/recovery` has faults, flows, `tags serves-again`, and clusters whose nodes have the
 same name. Release 0.7.0 adds its new forms. The plan of 0.8.0 has only what is new: `steps`, the
@@ -6,6 +6,7 @@ side probes of simulator 9, and a failure with a story. That of 0.9.0 has a modu
 bundled library without a copy, the promises of a cluster, and the confirmations of simulator 10.
 That of 0.9.5 (8e6c2b48) has lines that read a status, and `steps` whose arguments choose nodes.
 That of 0.10.0 (a5dba293) has variables, parts, a clean-up, rows from a file and a forwarding mock.
+That of 0.11.0 has defaults, cells that keep their text, a mock that crashes, and a stale replica.
 
 `stored/recovery_reports` is the run with seed 5, without the pages and the files that only join
 those of the scenarios. From 0.8.0 on, it also omits the trends and the messages between nodes.
@@ -33,6 +34,7 @@ TOTALS = {
     "ninth_release": "1 failed, 1 passed",
     "tenth_release": "1 failed, 2 passed",
     "eleventh_release": "1 failed, 4 passed",
+    "twelfth_release": "1 failed, 5 passed",
 }
 SIMULATORS = {
     "sixth_release": "8",
@@ -41,6 +43,7 @@ SIMULATORS = {
     "ninth_release": "10",
     "tenth_release": "10",
     "eleventh_release": "11",
+    "twelfth_release": "12",
 }
 OUTAGES = ("14 got 500", "still ends with timeout")
 STORY = ("POST /write/traffic-0", "during the request; n1 was the leader")
@@ -51,6 +54,7 @@ FAILURE_TEXTS = {
     "ninth_release": ("n1 was the leader",),
     "tenth_release": ("n1 was the leader",),
     "eleventh_release": ("n1 was the leader", "the answers of the leader are lost"),
+    "twelfth_release": ("n1 was the leader", "stale on n1, while n2 has it"),
 }
 REPORTS = Path("stored/recovery_reports")
 SCENARIOS = Path("recovery/stores/scenarios")
@@ -76,6 +80,7 @@ def digests(release: Path) -> dict[str, str]:
     [
         *((each, "stored") for each in TOTALS),
         ("eleventh_release", "recompiled"),
+        ("twelfth_release", "recompiled"),
         pytest.param("sixth_release", "recompiled", marks=pytest.mark.nightly),
         pytest.param("seventh_release", "recompiled", marks=pytest.mark.nightly),
         pytest.param("eighth_release", "recompiled", marks=pytest.mark.nightly),
