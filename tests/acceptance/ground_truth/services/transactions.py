@@ -16,6 +16,8 @@ class Database(Service):
         super().__init__(node)
         self.lists = {}
         """By key: pairs of the commit time and the element."""
+        self.commits = []
+        """At the level `snapshot`: the time of each commit, its read keys and its written keys."""
         self.balances = {}
 
     def read(self, key, at):
@@ -25,7 +27,7 @@ class Database(Service):
         self.lists.setdefault(key, []).append((time.monotonic(), value))
 
     async def on_txn(self, _, steps):
-        if not self.has("healthy", "aborts_often"):
+        if not self.has("healthy", "aborts_often", "snapshot"):
             self.expose()
         began = time.monotonic()
         if self.has("stale_snapshots") and all(f == "r" for f, _, _ in steps):
@@ -50,7 +52,18 @@ class Database(Service):
         if not conflict and (not aborted or self.has("shows_aborted")):
             for key, value in written:
                 self.append(key, value)
+            if self.has("snapshot"):
+                self._expose_write_skew(began, steps)
         return Status(409) if conflict or aborted else results
+
+    def _expose_write_skew(self, began, steps):
+        """Snapshots break serializability only by chance, which a short run may not have."""
+        reads = {key for f, key, _ in steps if f == "r"}
+        writes = {key for f, key, _ in steps if f != "r"}
+        for committed, other_reads, other_writes in self.commits:
+            if committed > began and reads & other_writes and writes & other_reads:
+                self.expose()
+        self.commits.append((time.monotonic(), reads, writes))
 
     async def on_transfer(self, source, target, amount):
         self._book(source, -amount)
