@@ -19,11 +19,8 @@ from planc_vocabulary import faults as kinds
 _SHOWN = 3
 _NEAR = 1.0
 """The seconds for which a service may still work on a request, or still suffer from a fault."""
-_BY_HARM = (
-    kinds.POWER_CUTS | kinds.DAMAGING,
-    kinds.KILLING_FAULTS | kinds.REPLACING,
-    kinds.DOWN_KINDS,
-)
+_DESTROYING_FILES = kinds.POWER_CUTS | kinds.DAMAGING
+_BY_HARM = (_DESTROYING_FILES, kinds.KILLING_FAULTS | kinds.REPLACING, kinds.DOWN_KINDS)
 """The faults that can destroy data: on a disk, without a warning, and in memory."""
 
 Faults = Sequence[FaultSummary]
@@ -47,10 +44,10 @@ def between_answers(witness: Witness, faults: Faults) -> list[FaultSummary]:
     if witness.is_loss and witness.since is None:
         # Nothing shows that the node was still up to date when the write was sent.
         return overlapping(faults, witness.sent - _NEAR, witness.wrong_at)
-    # A node with damaged files can answer rightly, from its leader or its memory, until a later
-    # fault makes it use them.
+    # After a node has lost data from its files, the service can still answer rightly, from another
+    # node or from memory, until a later fault makes it use them.
     since_write = overlapping(faults, min(witness.sent, witness.right_at), witness.wrong_at)
-    return [each for each in since_write if each in between or each.kind in kinds.DAMAGING]
+    return [each for each in since_write if each in between or each.kind in _DESTROYING_FILES]
 
 
 def suspects(witness: Witness, faults: Faults) -> list[FaultSummary]:

@@ -88,7 +88,13 @@ def test_only_the_fault_between_the_two_answers_is_named(check: str, kind: str) 
 
 @pytest.mark.parametrize(
     ("kind", "written_at", "suspects"),
-    [("flip_bits", 1, [10, 20]), ("flip_bits", 12, [20]), ("pause", 1, [20])],
+    [
+        ("flip_bits", 1, [10, 20]),
+        ("flip_bits", 12, [20]),
+        ("lose_unsynced", 1, [10, 20]),
+        ("lose_unsynced", 12, [20]),
+        ("pause", 1, [20]),
+    ],
 )
 def test_a_right_answer_does_not_clear_damage_to_the_files_of_a_write(
     kind: str, written_at: float, suspects: list[float]
