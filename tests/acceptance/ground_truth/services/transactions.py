@@ -57,7 +57,7 @@ class Database(Service):
         return Status(409) if conflict or aborted else results
 
     def _expose_write_skew(self, began, steps):
-        """Snapshots break serializability only by chance, which a short run may not have."""
+        """Snapshots break serializability only in a write skew, which a short run may not have."""
         reads = {key for f, key, _ in steps if f == "r"}
         writes = {key for f, key, _ in steps if f != "r"}
         for committed, other_reads, other_writes in self.commits:
