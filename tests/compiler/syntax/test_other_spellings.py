@@ -81,6 +81,7 @@ def plan_with(*lines):
     return HEAD + "".join(SCENARIO.format(*each) for each in enumerate(lines))
 
 
+@pytest.mark.only_on("Linux", "macOS")
 def test_each_spelling_passes_when_true_and_fails_when_false(tmp_path, monkeypatch):
     (tmp_path / "plans").mkdir()
     (tmp_path / "planc.yaml").write_text("")

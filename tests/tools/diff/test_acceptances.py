@@ -22,7 +22,7 @@ class Review:
         written(self.new)
 
     def edit(self, *edits):
-        files = {path: (self.new / path).read_text() for path in FILES}
+        files = {path: (self.new / path).read_text("utf-8") for path in FILES}
         for path in FILES:
             (self.new / path).unlink()
         written(self.new, *edits, files=files)
