@@ -3,7 +3,6 @@
 import ctypes
 import os
 import signal
-import sys
 
 from planc_host.system_calls.processes import KILL
 
@@ -25,8 +24,6 @@ def die_soon_after_parent() -> None:
 
 def die_soon_after_close(descriptor: int) -> None:
     """Let the kernel end this process 16 s after the other end of a silent pipe has closed."""
-    if sys.platform != "linux":
-        raise OSError("only Linux chooses the signal of a pipe")
     import fcntl
 
     fcntl.fcntl(descriptor, fcntl.F_SETSIG, _countdown_signal())
@@ -40,7 +37,5 @@ def _countdown_signal() -> int:
     No thread or handler of Python runs then, so the handler is C's `alarm` itself. It takes the
     number of the signal for its seconds, and SIGSTKFLT is 16 and has no other use.
     """
-    if sys.platform != "linux":
-        raise OSError("only Linux has SIGSTKFLT")
     _libc.signal(signal.SIGSTKFLT, _libc.alarm)
     return signal.SIGSTKFLT
