@@ -57,7 +57,7 @@ class Database(Service):
         return Status(409) if conflict or aborted else results
 
     def _expose_write_skew(self, began, steps):
-        """Snapshots break serializability only in a write skew, which a short run may not have."""
+        """A short run may have no write skew, and stay serializable despite its snapshots."""
         reads = {key for f, key, _ in steps if f == "r"}
         writes = {key for f, key, _ in steps if f != "r"}
         for committed, other_reads, other_writes in self.commits:
