@@ -179,14 +179,13 @@ class Cache:
         """Store `value`, which was derived from `files`. Write errors are ignored."""
         import json
 
-        from planc.atomic_write import write_atomically
+        from planc_host.atomic_files import write_atomically
 
         lines = [f"{FORMAT} {self.compiler} {_hex_path(plan)}", *map(self._line, files), ""]
         text = "\n".join([*lines, state, json.dumps(value, separators=(",", ":"))])
         path = self._path(plan)
         try:
-            os.makedirs(self.folder, exist_ok=True)
-            write_atomically(path, text)
+            write_atomically(path, text, errors="strict")
         except OSError:
             return
 

@@ -28,7 +28,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from planc.atomic_write import write_atomically
+from planc_host.atomic_files import write_atomically
 from planc_vocabulary.failure_rates import rate_in
 from planc_vocabulary.module_header import generated_from, read_module, without_skip
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from planc.atomic_write import write_atomically
 from planc.config import CONFIG, config_path
 from planc.errors import UsageError
 from planc.tools.diff import Change, Comparison
@@ -12,6 +11,7 @@ from planc.tools.diff.acceptance_text import config_with, plan_with
 from planc.tools.diff.render import RenderContext
 from planc.tools.diff.render.markdown import plain
 from planc.tools.diff.render.shared_text import accepting_file
+from planc_host.atomic_files import write_source
 
 
 def write_acceptances(
@@ -32,7 +32,7 @@ def write_acceptances(
     try:
         texts = {file: _extended(file, changes, reason) for file, changes in by_file.items()}
         for file, text in texts.items():
-            write_atomically(file, text)
+            write_source(file, text)
     except OSError as error:
         message = f"cannot write the acceptances: {error}"
         raise UsageError(message, "make the plans and their folder writable") from error

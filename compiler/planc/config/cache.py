@@ -33,15 +33,14 @@ def load_cached(root: str | os.PathLike[str], text: str) -> dict[str, Any] | Non
 
 def store_cached(root: str | os.PathLike[str], text: str, settings: dict[str, Any]) -> None:
     """Cache the settings for this text. Write errors are ignored."""
-    from planc.atomic_write import write_atomically
+    from planc_host.atomic_files import write_atomically
 
     path = os.path.join(root, _CACHE_FILE)
     try:
         content = json.dumps(
             {"text": text, "rules": _validation_fingerprint(), "settings": settings}
         )
-        os.makedirs(os.path.dirname(path), exist_ok=True)
-        write_atomically(path, content)
+        write_atomically(path, content, errors="strict")
     except (OSError, TypeError):
         # Backend options can be YAML dates, which JSON cannot represent.
         return

@@ -16,8 +16,8 @@ from collections.abc import Collection
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from planc.atomic_write import write_atomically
 from planc.errors import UsageError
+from planc_host.atomic_files import write_atomically
 from planc_host.network_mode_variable import VARIABLES
 from planc_host.optional_parts import DOCTOR, PORTABLE_DOCTOR
 from planc_host.platform_support import remedy, unsupported_reason

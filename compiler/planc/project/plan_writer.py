@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from planc.atomic_write import write_atomically
 from planc.errors import UsageError
 from planc.pipeline import Result
+from planc_host.atomic_files import write_source
 
 
 def rewrite(path: Path, text: str) -> None:
     """Replace the text of a plan atomically. Raises UsageError if that fails."""
     try:
-        write_atomically(path, text)
+        write_source(path, text)
     except OSError as error:
         raise UsageError(f"cannot write `{path}`: {error.strerror}") from error
 

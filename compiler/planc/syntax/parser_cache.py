@@ -25,9 +25,9 @@ from lark.grammar import NonTerminal, Rule, RuleOptions, Terminal
 from lark.lexer import TerminalDef
 from lark.parsers.lalr_analysis import Reduce, Shift
 
-from planc.atomic_write import write_atomically
 from planc.cache import content_hash
 from planc_grammar.build import build_parser, parser_inputs
+from planc_host.atomic_files import write_atomically
 from planc_host.startup_tuning import CollectionsPaused
 
 Row = dict[str, tuple[Any, Any]]
@@ -98,10 +98,6 @@ def _is_private(info: os.stat_result) -> bool:
 def _write(path: Path, text: str) -> None:
     """Save the parser atomically, so that concurrent first runs never see a partial file."""
     with suppress(OSError):
-        path.parent.mkdir(parents=True, exist_ok=True)
-        # `write_atomically` would follow a symbolic link and overwrite its target.
-        if path.is_symlink():
-            path.unlink()
         write_atomically(path, f"{_checksum(path, text)}\n{text}", mode=0o644)
         saved = sorted(path.parent.glob("*.json"), key=lambda file: file.stat().st_mtime_ns)
         for old in saved[:-_MAX_FILES]:

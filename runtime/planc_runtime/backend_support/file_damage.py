@@ -15,8 +15,8 @@ from pathlib import Path
 from random import Random
 from typing import NamedTuple
 
+from planc_host.atomic_files import editing_copy
 from planc_host.output_folders import JOURNALS
-from planc_runtime.atomic_files import editing_copy
 from planc_runtime.interfaces.backend import Damage
 from planc_runtime.interfaces.fault_evidence import Effect, Evidence, installed, skipped
 from planc_vocabulary.phrases import first_few

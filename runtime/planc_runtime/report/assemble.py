@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from planc_runtime.atomic_files import write_whole
+from planc_host.atomic_files import write_atomically
 from planc_runtime.report import html, junit, markdown, summary_json, trend_store
 from planc_runtime.report.code_coverage import RunCoverage, collect_coverage
 from planc_runtime.report.coverage_table import coverage_table
@@ -90,7 +90,7 @@ def render(analysis: Analysis, gates: GateResults | None = None) -> Assembled:
             from planc_runtime.report.coverage_files import write_coverage
 
             write_coverage(run, coverage)
-            write_whole(reports / RUN_COVERAGE / "table.md", markdown.render_coverage(code))
+            write_atomically(reports / RUN_COVERAGE / "table.md", markdown.render_coverage(code))
         measured = coverage.plans if coverage else {}
         for plan in run.not_begun:
             # This folder marks the results of a plan, so that they are found after it is deleted.
@@ -101,9 +101,11 @@ def render(analysis: Analysis, gates: GateResults | None = None) -> Assembled:
         views += [html.view(plan, None) for plan in run.earlier]
         junit.write_gates(reports, gates)
         summary_json.write_run_summary(reports / "summary.json", analysis.summary, gates)
-        write_whole(reports / "summary.md", markdown.render(run, gates, code))
-        write_whole(reports / TRENDS, html.render_trends(run, analysis.history, gates))
-        write_whole(reports / INDEX, html.render_index(run, views, analysis.history, gates, code))
+        write_atomically(reports / "summary.md", markdown.render(run, gates, code))
+        write_atomically(reports / TRENDS, html.render_trends(run, analysis.history, gates))
+        write_atomically(
+            reports / INDEX, html.render_index(run, views, analysis.history, gates, code)
+        )
     return Assembled(run, reports / INDEX)
 
 
@@ -124,7 +126,7 @@ def _render_plan(
     join_lines(plan)
     _write_summary(plan)
     view = html.view(plan, coverage)
-    write_whole(plan.folder / INDEX, html.render_plan(view, gates))
+    write_atomically(plan.folder / INDEX, html.render_plan(view, gates))
     return view
 
 
@@ -138,7 +140,7 @@ def _write_junit(run: RunReport) -> None:
     for plan in (*run.current, *run.not_begun, *(replace(e, scenarios=()) for e in others)):
         by_name = {each.name: each for each in (*plan.scenarios, *carried[plan.key])}
         scenarios = tuple(sorted(by_name.values(), key=plan_order))
-        write_whole(plan.folder / JUNIT, junit.render(replace(plan, scenarios=scenarios)))
+        write_atomically(plan.folder / JUNIT, junit.render(replace(plan, scenarios=scenarios)))
 
 
 def _write_summary(plan: PlanReport) -> None:

@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from planc_formats.git_blob_hashes import blob_hash
+from planc_host.atomic_files import remove_tree, write_atomically
 from planc_host.system_calls.paths import bytes_or_empty
-from planc_runtime.atomic_files import remove_tree, write_whole
 from planc_runtime.report import coverage_formats, html
 from planc_runtime.report.code_coverage import RunCoverage
 from planc_runtime.report.model import RunReport
@@ -56,7 +56,7 @@ def write_coverage(run: RunReport, coverage: RunCoverage) -> None:
     for plan in (each for each in run.current if each.key in coverage.plans):
         measured, pages = coverage.plans[plan.key], plan.folder / FOLDER
         if measured.files:
-            write_whole(plan.folder / COBERTURA, coverage_formats.cobertura(measured))
+            write_atomically(plan.folder / COBERTURA, coverage_formats.cobertura(measured))
         # A page for every file of the project and every plan would mostly repeat the run's pages.
         paths = [path for path, file in measured.files.items() if file.hit]
         _write_pages(pages, plan.title, measured, paths, coverage.scenarios[plan.key])
@@ -66,11 +66,11 @@ def write_coverage(run: RunReport, coverage: RunCoverage) -> None:
             if path not in measured.files
         }
         if others:
-            write_whole(
+            write_atomically(
                 pages / OTHER_FILES, coverage_formats.cobertura(Coverage(total.root, others))
             )
         blobs = {str(total.root / path): file.blob for path, file in total.files.items()}
-        write_whole(pages / SOURCE_VERSIONS, json.dumps(blobs, indent=2))
+        write_atomically(pages / SOURCE_VERSIONS, json.dumps(blobs, indent=2))
     scenarios = {
         f"{key}: {name}": files
         for key, of_plan in coverage.scenarios.items()
@@ -78,9 +78,9 @@ def write_coverage(run: RunReport, coverage: RunCoverage) -> None:
     }
     merged = run.folder / RUN_COVERAGE
     _write_pages(merged, "all plans", total, list(total.files), scenarios)
-    write_whole(merged / COBERTURA, coverage_formats.cobertura(total))
-    write_whole(merged / LCOV, coverage_formats.lcov(total))
-    write_whole(merged / SONAR, coverage_formats.sonar(total))
+    write_atomically(merged / COBERTURA, coverage_formats.cobertura(total))
+    write_atomically(merged / LCOV, coverage_formats.lcov(total))
+    write_atomically(merged / SONAR, coverage_formats.sonar(total))
 
 
 def _write_pages(
@@ -105,8 +105,8 @@ def _write_pages(
         is_current = blob_hash(source) == coverage.files[path].blob
         lines = _lines(path, source, coverage, scenarios) if is_current else iter(())
         text = html.render_coverage_file(title, rows[path], list(lines), is_current=is_current)
-        write_whole(folder / page, text)
-    write_whole(
+        write_atomically(folder / page, text)
+    write_atomically(
         folder / "index.html", html.render_coverage_index(title, coverage, [*rows.values()])
     )
 

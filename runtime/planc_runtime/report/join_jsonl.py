@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from planc_runtime.atomic_files import replacing
+from planc_host.atomic_files import replacing
 from planc_runtime.report.model import PlanReport
 
 NAMES = ("events.jsonl", "history.jsonl")

@@ -18,8 +18,8 @@ from xml.etree.ElementTree import Element, SubElement
 
 from junit_xml import TestCase, TestSuite
 
+from planc_host.atomic_files import write_atomically
 from planc_host.text_sanitizer import sanitize
-from planc_runtime.atomic_files import write_whole
 from planc_runtime.history.verdict import Concern
 from planc_runtime.report.model import PlanReport, ScenarioReport
 from planc_runtime.report.plain_text import describe, idle_faults, in_short
@@ -66,7 +66,7 @@ def write_gates(reports: Path, gates: GateResults | None) -> None:
     if gates is not None and gates.gates:
         suite = TestSuite("gates", list(map(_gate_case, gates.gates)))
         (reports / GATES_JUNIT).parent.mkdir(exist_ok=True)
-        write_whole(reports / GATES_JUNIT, junit_document([suite_element(suite)]))
+        write_atomically(reports / GATES_JUNIT, junit_document([suite_element(suite)]))
 
 
 def _gate_case(gate: Gate) -> TestCase:

@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 
 from pydantic import BaseModel, ConfigDict, field_validator
 
-from planc_runtime.atomic_files import write_whole
+from planc_host.atomic_files import write_atomically
 from planc_runtime.interfaces.text_conversion import printable
 from planc_vocabulary.format_versions import require_known
 
@@ -57,7 +57,7 @@ def find_record(path: Path, kind: type[R], version: int) -> R | None:
 
 def write_record(path: Path, record: Record, exclude: set[str] | None = None) -> None:
     """Write a record atomically. Raises OSError."""
-    write_whole(path, record.model_dump_json(indent=2, by_alias=True, exclude=exclude) + "\n")
+    write_atomically(path, record.model_dump_json(indent=2, by_alias=True, exclude=exclude) + "\n")
 
 
 def build_validators(base: type[Record] = Record) -> None:

@@ -16,7 +16,7 @@ from typing import Any
 
 from pydantic import Field
 
-from planc_runtime.atomic_files import remove_tree, write_whole
+from planc_host.atomic_files import remove_tree, write_atomically
 from planc_runtime.results import quality_gate_results
 from planc_runtime.results.json_record import Record, find_record, write_record
 from planc_runtime.results.write_errors import check_writable, explain_write_errors
@@ -252,7 +252,7 @@ def record_phases(reports: Path, phases: Iterable[PhaseSummary], stop_reason: st
 
 def record_sources(reports: Path, sources: str) -> None:
     with explain_write_errors(reports):
-        write_whole(reports / SOURCES, sources)
+        write_atomically(reports / SOURCES, sources)
 
 
 def record_job(reports: Path, job: Job, sources: str, *, is_finished: bool = True) -> None:

@@ -12,8 +12,8 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from planc_host.atomic_files import write_atomically
 from planc_host.report_dir_lock import ReportDir, finished_private_dirs
-from planc_runtime.atomic_files import write_whole
 from planc_runtime.results.manifest import (
     PLAN_OUTPUTS,
     RunManifest,
@@ -95,7 +95,7 @@ def relocate_paths(scenario: Path, old: str, new: str) -> None:
     for path in filter(Path.is_file, (scenario / name for name in _FILES_WITH_PATHS)):
         text = path.read_text(encoding="utf-8", errors="surrogateescape")
         if (relocated := text.replace(old, new)) != text:
-            write_whole(path, relocated)
+            write_atomically(path, relocated)
 
 
 def _link_or_copy(old: str | Path, new: str | Path) -> None:

@@ -20,7 +20,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.atomic_files import editing_copy
+from planc_host.atomic_files import editing_copy
 from planc_runtime.results.escapes import decodings
 
 _HEAD = 8

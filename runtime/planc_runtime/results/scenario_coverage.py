@@ -11,7 +11,7 @@ from pathlib import Path
 
 from pydantic import Field
 
-from planc_runtime.atomic_files import write_whole
+from planc_host.atomic_files import write_atomically
 from planc_runtime.results.json_record import Record, find_record
 from planc_vocabulary.source_languages import Language
 
@@ -98,7 +98,7 @@ class ScenarioCoverage(Record):
 
     def write(self, scenario: Path) -> None:
         """Raises OSError."""
-        write_whole(scenario / FOLDER / _FILE_NAME, self.model_dump_json() + "\n")
+        write_atomically(scenario / FOLDER / _FILE_NAME, self.model_dump_json() + "\n")
 
 
 def read_executed_lines(plan: Path) -> dict[str, set[int]]:

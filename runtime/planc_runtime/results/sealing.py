@@ -14,8 +14,8 @@ import sys
 from contextlib import suppress
 from pathlib import Path
 
+from planc_host.atomic_files import discard
 from planc_host.output_folders import CERTIFICATES, MAX_NAME_LENGTH, WORKING_FILES, portable_path
-from planc_runtime.atomic_files import discard
 from planc_runtime.results.redaction import Redactor
 from planc_vocabulary.tls_file_names import FILES
 

@@ -15,9 +15,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from planc.atomic_write import write_atomically
 from planc.execution.impact.work_tree import Blobs, WorkTree
 from planc_formats.git_blob_hashes import blob_hash
+from planc_host.atomic_files import write_atomically
 from planc_runtime.results.scenario_coverage import OmissionKind, ScenarioCoverage
 
 if TYPE_CHECKING:

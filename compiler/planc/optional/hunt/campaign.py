@@ -13,7 +13,6 @@ from pathlib import Path
 from random import SystemRandom
 from typing import Protocol
 
-from planc.atomic_write import write_atomically
 from planc.errors import UsageError, suggestion
 from planc.execution.runner.pytest_supervisor import on_stop_signal
 from planc.optional.hunt.corpus import Corpus
@@ -36,6 +35,7 @@ from planc.optional.hunt.summary import markdown_report
 from planc.optional.hunt.time_budget import Budget
 from planc.optional.hunt.trials.trial_executor import TrialExecutor, local_executor
 from planc.project.project import Project
+from planc_host.atomic_files import write_atomically
 from planc_host.platform_support import with_backend
 
 DEFAULT_SECONDS = 600.0

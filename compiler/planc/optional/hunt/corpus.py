@@ -10,11 +10,11 @@ from collections import Counter
 from pathlib import Path
 from typing import Any
 
-from planc.atomic_write import write_atomically
 from planc.errors import UsageError
 from planc.optional.hunt.corpus_progress import Progress
 from planc.optional.hunt.schedules.state_coverage import StateCoverage
 from planc.optional.hunt.stats import HuntStats
+from planc_host.atomic_files import write_atomically
 from planc_vocabulary.simulator_versions import CURRENT
 
 _VERSION = 1

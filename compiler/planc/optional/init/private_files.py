@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-from planc.atomic_write import write_atomically
+from planc_host.atomic_files import write_atomically
 
 
 def write_privately(root: Path, file: Path, text: str) -> str:
@@ -16,7 +16,6 @@ def write_privately(root: Path, file: Path, text: str) -> str:
         return "that is inside the repository, so set XDG_STATE_HOME to a folder outside it"
     try:
         file.parent.mkdir(parents=True, exist_ok=True)
-        # This also protects the temporary file, which gets its mode only after it is written.
         file.parent.chmod(0o700)
         write_atomically(file, text, mode=0o600)
     except OSError as error:

@@ -10,11 +10,11 @@ from pathlib import Path
 from queue import Empty
 from typing import Any
 
-from planc.atomic_write import write_atomically
 from planc.errors import UsageError, suggestion
 from planc.optional.live.channel import Channel
 from planc.optional.live.loopback_port import LOOPBACK
 from planc.optional.live.statement_compiler import CompileError, StatementCompiler
+from planc_host.atomic_files import write_atomically
 from planc_runtime.optional.remote.protocol import Message
 from planc_runtime.optional.remote.tunnel import Contact, HeldNode
 from planc_vocabulary.port_selection import port_number

@@ -9,7 +9,7 @@ from typing import Any
 
 from junit_xml import TestSuite
 
-from planc.atomic_write import write_atomically
+from planc_host.atomic_files import write_atomically
 from planc_runtime.results import junit_xml_serializer
 
 _FILES = ("matrix.json", "matrix.md", junit_xml_serializer.FILE_NAME)
@@ -23,7 +23,7 @@ def write_matrix(
     junit = junit_xml_serializer.junit_document(map(junit_xml_serializer.suite_element, suites))
     texts = (json.dumps(document, indent=2) + "\n", markdown, junit)
     for name, text in zip(_FILES, texts, strict=True):
-        write_atomically(folder / name, text, errors="replace")
+        write_atomically(folder / name, text)
     return [folder / name for name in _FILES]
 
 

@@ -16,12 +16,12 @@ from contextlib import suppress
 from importlib.metadata import Distribution, version
 from pathlib import Path
 
-from planc.atomic_write import write_atomically
 from planc.errors import UsageError
 from planc.optional.runner_image import packages
 from planc.optional.runner_image.layer import Layer, cache_folder
 from planc.optional.runner_image.project_packages import used_packages
 from planc.optional.runner_image.system import ENVIRONMENT, SITE
+from planc_host.atomic_files import write_atomically
 
 PYTHON = f"{ENVIRONMENT}/bin/python"
 

@@ -15,8 +15,8 @@ from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path, PurePath
 
+from planc_host.atomic_files import write_atomically
 from planc_host.bundled_libraries import BUNDLED_FOLDER
-from planc_runtime.atomic_files import write_whole
 from planc_runtime.code_coverage import node_folder
 from planc_runtime.code_coverage.measurement_settings import MeasurementSettings
 from planc_runtime.code_coverage.node_folder import GO, NODES, SAVERS, Journal
@@ -130,7 +130,7 @@ def prepare(
             (folder / part).chmod(0o777)
         python = _python_settings(folder, seen_as, python_data, settings)
         # Another command may be reading the file.
-        write_whole(folder / "python.json", json.dumps(python))
+        write_atomically(folder / "python.json", json.dumps(python), mode=0o644)
         for hook in (STARTUP / _NODE_HOOK, *map(Path, settings.jvm_agents)):
             if not (folder / hook.name).exists():
                 shutil.copyfile(hook, folder / hook.name)

@@ -10,10 +10,10 @@ from contextlib import ExitStack, contextmanager, suppress
 from itertools import chain
 from pathlib import Path
 
+from planc_host.atomic_files import write_atomically
 from planc_host.output_folders import BUILD_RECORDS
 from planc_host.program_lookup import for_project
 from planc_host.system_calls import locks
-from planc_runtime.atomic_files import write_whole
 from planc_runtime.engine.nodes.program_lookup import check_installable_needs, program_of
 from planc_runtime.engine.nodes.template_rendering import commands_in, render_argv
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -197,7 +197,7 @@ def _program(service: Service, name: str, root: Path, subject: str) -> str:
 def _excerpt(output: str, log: Path) -> str:
     lines = output.strip("\n").splitlines()
     with suppress(OSError):
-        write_whole(log, output)
+        write_atomically(log, output)
     if (omitted := len(lines) - 2 * _SHOWN_LINES) > 1:
         lines[_SHOWN_LINES:-_SHOWN_LINES] = [f"({omitted:,} more lines are in {log})"]
     return "\n".join(f"    {line[:500]}" for line in lines)

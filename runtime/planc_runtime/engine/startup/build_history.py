@@ -13,7 +13,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from planc_runtime.atomic_files import write_whole
+from planc_host.atomic_files import write_atomically
 
 _RECORD_SECONDS = 7 * 24 * 3600
 
@@ -55,7 +55,7 @@ class BuildHistory:
             self._builds.remove(earlier)
         self._builds.append(build._replace(preceded_by=[each.key for each in self._builds]))
         with suppress(OSError):
-            write_whole(self._record, json.dumps(self._builds))
+            write_atomically(self._record, json.dumps(self._builds))
             for each in self._record.parent.glob("*.*"):
                 if time.time() - each.stat().st_mtime > _RECORD_SECONDS:
                     each.unlink()

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from functools import cache, partial
 from pathlib import Path
 
-from planc_runtime.atomic_files import write_whole
+from planc_host.atomic_files import write_atomically
 from planc_runtime.checkers.stack_dump_parser import (
     Frame,
     StackTrace,
@@ -58,7 +58,7 @@ async def _account(node: ClusterNode, tree: SourceTree, folder: Path) -> list[st
         needs = "; ".join(_NEEDS[each] for each in sorted(silent))
         if not any(traces):
             return [f"{missing}: {needs}"]
-        write_whole(folder / file, "\n".join(each.text for each in dumps))
+        write_atomically(folder / file, "\n".join(each.text for each in dumps))
     except (OSError, PlancError) as error:
         return [f"{missing}: {error}"]
     lines = list(grouped_stack_traces([each for found in traces for each in found], tree))

@@ -11,7 +11,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from planc_runtime.atomic_files import write_whole
+from planc_host.atomic_files import write_atomically
 from planc_runtime.clients.spec import ClientSpec
 from planc_runtime.engine.control_hooks import ControlHooks, ControlledNode, Exchange, Invariant
 from planc_runtime.faults.active_fault_registry import ActiveFault
@@ -217,4 +217,4 @@ class Controller(ControlHooks):
                 summary.remarks.append(
                     f"the control {defect.settings.name} may not have been applied: {reason}"
                 )
-        write_whole(self._run.folder / RECORD, json.dumps(record, indent=2) + "\n")
+        write_atomically(self._run.folder / RECORD, json.dumps(record, indent=2) + "\n")

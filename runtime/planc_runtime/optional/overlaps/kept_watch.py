@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from planc_runtime.atomic_files import write_whole
+from planc_host.atomic_files import write_atomically
 from planc_runtime.optional.overlaps.changes import Aspect, Place
 from planc_runtime.optional.overlaps.ledger import Kind
 from planc_runtime.optional.overlaps.periodic_writes import PeriodicWrites, Recurrence
@@ -60,7 +60,7 @@ class KeptWatch:
         idle = _data_of(watched.idle) if watched.idle else None
         with suppress(OSError):
             self.file.parent.mkdir(parents=True, exist_ok=True)
-            write_whole(self.file, json.dumps(watched._asdict() | {"idle": idle}))
+            write_atomically(self.file, json.dumps(watched._asdict() | {"idle": idle}))
 
 
 def _data_of(watch: IdleWatch) -> dict[str, object]:

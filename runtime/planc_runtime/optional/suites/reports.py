@@ -26,7 +26,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
 
-from planc_runtime.atomic_files import write_whole
+from planc_host.atomic_files import write_atomically
 from planc_runtime.optional.suites.junit import Report, tally
 from planc_runtime.optional.suites.junit_cases import Case, InvalidReport, Outcome, parse_cases
 from planc_runtime.optional.suites.launcher import VERSIONS, WATCHED
@@ -152,7 +152,7 @@ class Reports:
     def _remember(self, record: Path, habit: _Habit) -> None:
         self._habit = habit
         with suppress(OSError):
-            write_whole(record, json.dumps(habit))
+            write_atomically(record, json.dumps(habit))
 
     def _learn(self, ran: _Prepared, shared: Sequence[Path]) -> None:
         old = self._habit if self._is_known else _Habit()

@@ -7,7 +7,6 @@ import posixpath
 from collections.abc import Iterable
 from pathlib import Path
 
-from planc.atomic_write import write_atomically
 from planc.errors import UsageError
 from planc.optional.cli.init.new_files import (
     advise_on_gitignore,
@@ -20,6 +19,7 @@ from planc.optional.init.printable_text import printable
 from planc.optional.init.printing.plan_files import PlanFiles
 from planc.optional.init.printing.plan_summary import is_unlearned, plan_notes, summary_lines
 from planc.optional.init.project_files import StackProject
+from planc_host.atomic_files import write_source
 
 IF_EXISTS = "run it with `planc run`, update it with --record or --har, or rename it"
 
@@ -46,7 +46,7 @@ def save(folder: Path, project: StackProject) -> None:
 def _rewrite(path: Path, text: str) -> None:
     try:
         if path.read_bytes() != text.encode():
-            write_atomically(path, text)
+            write_source(path, text)
             print(f"changed {path}")
     except OSError as error:
         raise UsageError(

@@ -12,7 +12,6 @@ from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
 
-from planc.atomic_write import write_atomically
 from planc.errors import UsageError
 from planc.optional.hunt.findings.advisories import Advisory
 from planc.optional.hunt.findings.finding_text import literal
@@ -25,6 +24,7 @@ from planc.project.project import Project
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
+from planc_host.atomic_files import write_source
 
 DEFAULT_FOLDER = "found"
 """Relative to the project's plans folder."""
@@ -137,7 +137,7 @@ class FindingStore:
         path = self._root / plan.path
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
-            write_atomically(path, plan.text)
+            write_source(path, plan.text)
         except OSError as error:
             raise UsageError(f"cannot write `{plan.path}`: {error.strerror}") from error
 

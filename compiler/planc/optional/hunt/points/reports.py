@@ -7,9 +7,9 @@ from pathlib import Path
 
 from junit_xml import TestCase, TestSuite
 
-from planc.atomic_write import write_atomically
 from planc.optional.hunt.points.coverage import PointCoverage, describe_trial
 from planc.optional.hunt.points.sequence_diagram import LEGEND, STYLE, html_text, sequence_diagram
+from planc_host.atomic_files import write_atomically
 from planc_runtime.results.failure_points import TrialOutcome
 from planc_runtime.results.junit_xml_serializer import FILE_NAME, junit_document, suite_element
 from planc_vocabulary.phrases import plural

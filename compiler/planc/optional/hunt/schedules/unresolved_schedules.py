@@ -8,10 +8,10 @@ import threading
 from collections import Counter
 from pathlib import Path
 
-from planc.atomic_write import write_atomically
 from planc.execution.runner.report_dir import LOG
 from planc.optional.hunt.plans.plan_printer import print_plan
 from planc.optional.hunt.trials.trial import Trial
+from planc_host.atomic_files import write_atomically
 
 _MAX_PER_OUTCOME = 20
 _COMMENT_WIDTH = 96

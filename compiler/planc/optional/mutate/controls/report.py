@@ -9,10 +9,10 @@ from typing import Any
 
 from junit_xml import TestCase, TestSuite
 
-from planc.atomic_write import write_atomically
 from planc.markup_escaping import markdown_text
 from planc.optional.mutate.controls.results import Pair, Result, Results, ScenarioControls
 from planc.optional.mutate.matrix_report_writer import findings_and_notes, write_matrix
+from planc_host.atomic_files import write_atomically
 from planc_vocabulary.controls.conditions import control_labelled
 from planc_vocabulary.format_versions import CONTROL_MATRIX
 
@@ -23,7 +23,7 @@ def write(results: Results, folder: Path) -> list[Path]:
 
     document = as_json(results)
     paths = write_matrix(folder, document, as_markdown(results), junit_suites(results))
-    write_atomically(folder / "index.html", render_controls(document), errors="replace")
+    write_atomically(folder / "index.html", render_controls(document))
     return [folder / "index.html", *paths]
 
 

@@ -9,7 +9,6 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Protocol
 
-from planc.atomic_write import write_atomically
 from planc.errors import UsageError
 from planc.execution.runner.executor import Executor
 from planc.execution.runner.request import RunRequest, new_run_id
@@ -30,6 +29,7 @@ from planc.optional.mutate.source.mutant_result import (
 from planc.optional.mutate.source.operators import Mutant, generate_mutants, sample_mutants
 from planc.optional.mutate.source.project_copies import ProjectCopies, is_inside_copy
 from planc.project.project import Compiled, CompiledPlan
+from planc_host.atomic_files import write_atomically
 
 REPORT_FILE = "source.json"
 MIN_TIMEOUT = 60.0

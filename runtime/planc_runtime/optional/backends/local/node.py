@@ -14,7 +14,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.atomic_files import discard
+from planc_host.atomic_files import discard
 from planc_runtime.backend_support.launch import command_line, node_coverage
 from planc_runtime.backend_support.launch.config_files import write_files
 from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog

@@ -8,8 +8,8 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
+from planc_host.atomic_files import discard
 from planc_host.output_folders import SANDBOX_STORE
-from planc_runtime.atomic_files import discard
 from planc_runtime.backend_support.inspection_server import InspectionServer
 from planc_runtime.backend_support.node_inspection import InspectedNode
 from planc_runtime.errors import NotSupported

@@ -20,8 +20,8 @@ from contextlib import suppress
 from functools import cache
 from pathlib import Path
 
+from planc_host.atomic_files import write_atomically
 from planc_host.output_folders import BUILD_OUTPUTS, is_cache_folder, repository_of
-from planc_runtime.atomic_files import write_whole
 from planc_runtime.optional.linux.netns.file_view.changes import (
     Change,
     fingerprint,
@@ -112,7 +112,7 @@ class BuildOutputs:
                 if is_folder(path):
                     pending += (os.path.join(path, name) for name in os.listdir(path))
         with suppress(OSError):
-            write_whole(self._record, json.dumps(own))
+            write_atomically(self._record, json.dumps(own))
 
     def _caches_of(self, path: str) -> frozenset[str]:
         return _caches(path if is_folder(path) else os.path.dirname(path), self._project)

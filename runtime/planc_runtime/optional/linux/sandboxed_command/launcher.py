@@ -16,9 +16,9 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import NoReturn
 
+from planc_host.atomic_files import discard
 from planc_host.output_folders import BUILD_OUTPUTS, BUILD_RECORDS
 from planc_host.system_calls.parent_death import die_with_parent
-from planc_runtime.atomic_files import discard
 from planc_runtime.errors import CannotRun
 from planc_runtime.optional.linux.detection import network_mode
 from planc_runtime.optional.linux.netns import namespaces, sandbox_holder

@@ -8,7 +8,7 @@ import stat
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
-from planc_runtime.atomic_files import discard
+from planc_host.atomic_files import discard
 from planc_runtime.optional.backends.local.setups.packed_tree import NotCopyable
 from planc_runtime.optional.linux.netns.file_view import overlay
 from planc_runtime.optional.linux.netns.file_view.changes import Change, is_folder

@@ -9,7 +9,7 @@ import stat
 from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
-from planc_runtime.atomic_files import discard
+from planc_host.atomic_files import discard
 from planc_runtime.optional.linux.netns.file_view import overlay
 
 _JOURNALS = ("-wal", "-shm", "-journal", ".wal")

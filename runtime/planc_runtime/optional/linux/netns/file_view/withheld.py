@@ -18,8 +18,8 @@ import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from planc_host.atomic_files import discard, write_atomically
 from planc_host.output_folders import BUILD_OUTPUTS
-from planc_runtime.atomic_files import discard, write_whole
 from planc_runtime.optional.linux.netns.file_view.changes import Change, fingerprint, is_folder
 
 _INDEX = "index.json"
@@ -68,11 +68,11 @@ class WithheldChanges:
             return
         # The copies may come from a private folder.
         os.makedirs(self._folder, 0o700, exist_ok=True)
-        write_whole(Path(self._project, BUILD_OUTPUTS, ".gitignore"), "*\n")
+        write_atomically(Path(self._project, BUILD_OUTPUTS, ".gitignore"), "*\n")
         with self._locked(fcntl.LOCK_EX):
             earlier = set(os.listdir(self._folder)) - {_INDEX}
             rows = [self._stored(each) for each in changes]
-            write_whole(Path(self._folder, _INDEX), json.dumps(rows))
+            write_atomically(Path(self._folder, _INDEX), json.dumps(rows))
             for name in earlier:
                 discard(f"{self._folder}/{name}")
         for index in Path(self._folder).parent.glob(f"*/{_INDEX}"):

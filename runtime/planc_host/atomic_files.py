@@ -1,0 +1,104 @@
+"""Atomic replacement of files, and removal of trees.
+
+A reader sees either the old or the new content of a file, never a partial one.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import os
+import stat
+import sys
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from pathlib import Path
+    from typing import IO
+
+    AnyPath = str | os.PathLike[str]
+
+
+@contextlib.contextmanager
+def _draft_of(path: AnyPath, mode: int | None) -> Iterator[str]:
+    """Yield a new empty file, which takes the name `path` unless the block raises an exception."""
+    if mode is None and os.path.isfile(path) and not os.path.islink(path):
+        mode = stat.S_IMODE(os.stat(path).st_mode)
+    draft = os.path.join(os.path.dirname(path), f".planc-{os.urandom(6).hex()}")
+    try:
+        os.close(os.open(draft, os.O_CREAT | os.O_EXCL, 0o666 if mode is None else 0o600))
+        yield draft
+        if mode is not None:
+            os.chmod(draft, mode)
+        os.replace(draft, path)
+    except BaseException:
+        discard(draft)
+        raise
+
+
+@contextlib.contextmanager
+def replacing(
+    path: AnyPath, *, errors: str = "replace", mode: int | None = None
+) -> Iterator[IO[str]]:
+    """Open a text file that replaces `path` when the block ends without an exception.
+
+    Parent folders are created, and permissions stay unless `mode` is given. A symbolic link is
+    replaced and not followed. Raises OSError, in which case `path` is unchanged.
+    """
+    os.makedirs(os.path.dirname(path) or os.curdir, exist_ok=True)
+    with (
+        _draft_of(path, mode) as draft,
+        open(draft, "w", encoding="utf-8", errors=errors, newline="\n") as file,
+    ):
+        yield file
+
+
+def write_atomically(
+    path: AnyPath, text: str, *, errors: str = "replace", mode: int | None = None
+) -> None:
+    with replacing(path, errors=errors, mode=mode) as file:
+        file.write(text)
+
+
+def write_source(path: AnyPath, text: str) -> None:
+    """Write a file that the user edits too, such as a plan. A link to it stays a link."""
+    write_atomically(os.path.realpath(path), text, errors="strict")
+
+
+@contextlib.contextmanager
+def editing_copy(path: AnyPath) -> Iterator[Path]:
+    """Yield a copy of a file, which then takes its name, mode and owner. Raises OSError.
+
+    A file of a node may be a hard link to one of the developer's, which must stay as it is.
+    """
+    import shutil
+    from pathlib import Path
+
+    status = os.stat(path)
+    with _draft_of(path, stat.S_IMODE(status.st_mode)) as copy:
+        shutil.copyfile(path, copy)
+        yield Path(copy)
+        with contextlib.suppress(OSError):
+            if sys.platform != "win32":
+                os.chown(copy, status.st_uid, status.st_gid)
+
+
+def discard(path: AnyPath) -> None:
+    """Remove what exists of a file or a tree, even with read-only folders like Go's modules."""
+    with contextlib.suppress(OSError):
+        if not stat.S_ISDIR(os.lstat(path).st_mode):
+            os.unlink(path)
+            return
+        with contextlib.suppress(OSError):
+            os.chmod(path, stat.S_IRWXU)
+        for name in os.listdir(path):
+            discard(os.path.join(path, name))
+        os.rmdir(path)
+
+
+def remove_tree(path: AnyPath) -> None:
+    """Discard a file or a tree, and raise PermissionError if a part of it stays."""
+    discard(path)
+    if os.path.lexists(path):
+        raise PermissionError(errno.EACCES, os.strerror(errno.EACCES), os.fspath(path))
