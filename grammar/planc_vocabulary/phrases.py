@@ -1,4 +1,4 @@
-"""The plurals and the lists in planc's messages."""
+"""The plurals, the lists and the shortened texts in planc's messages."""
 
 from __future__ import annotations
 
@@ -30,3 +30,18 @@ def first_few(
     listed = list(items)
     shown = separator.join(listed[:most])
     return f"{shown}{last}{len(listed) - most:,} more" if len(listed) > most else shown
+
+
+def some_names(names: Iterable[str], most: int = 6) -> str:
+    """Return the first few of the names, and count a repeated name once."""
+    return first_few(dict.fromkeys(names), most)
+
+
+def backquoted(names: Iterable[str]) -> list[str]:
+    """Mark each name as code, for one of the lists above."""
+    return [f"`{name}`" for name in names]
+
+
+def shorten(text: str, width: int, mark: str = "…") -> str:
+    """Return at most `width` characters of a text, which end with the mark if some are missing."""
+    return text if len(text) <= width else text[: max(width - len(mark), 0)] + mark

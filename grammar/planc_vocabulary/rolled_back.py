@@ -8,6 +8,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 
+from planc_vocabulary.phrases import first_few
+
 FLUSH = "sync"
 """The command that planc performs itself. It then works on `sim` and in an image that lacks the
 program, and does not wait for every disk of the host.
@@ -57,10 +59,10 @@ class RolledBack:
 
 def describe_changes(changes: Sequence[RolledBack]) -> str:
     """List the first changes in words."""
-    more = f", and {len(changes) - _MAX_LISTED} more" if len(changes) > _MAX_LISTED else ""
+    text = first_few(map(str, changes), _MAX_LISTED, last=", and ") or "nothing"
     if outcomes := dict.fromkeys(f'"{each.outcome}"' for each in changes if each.outcome):
-        more += f", with {' and '.join(outcomes)}"
-    return ", ".join(map(str, changes[:_MAX_LISTED])) + more if changes else "nothing"
+        text += f", with {' and '.join(outcomes)}"
+    return text
 
 
 def matches(path: str, pattern: str) -> bool:

@@ -17,6 +17,8 @@ import re
 from bisect import bisect_right
 from functools import lru_cache
 
+from planc_vocabulary.phrases import shorten
+
 _SAME_LINE = "# ^"
 _QUOTE = re.compile(r"# (?:\+(?P<skip>\d+))?> (?P<text>.*)")
 _BEFORE_COMMENT = re.compile(r'(?:"(?:\\.|[^"\\])*"|[^#])*')
@@ -81,4 +83,4 @@ def _quote(line: str) -> str:
     """Return the start of a line without its comment and its alignment, which mean nothing."""
     code = _BEFORE_COMMENT.match(line[: _LONGEST * 20])
     text = _CONTROL.sub("?", " ".join(code[0].split() if code else ()))
-    return text if len(text) <= _LONGEST else f"{text[: _LONGEST - 3]}..."
+    return shorten(text, _LONGEST, "...")

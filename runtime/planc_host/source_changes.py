@@ -7,7 +7,6 @@ from collections.abc import Iterator, Set
 from fnmatch import fnmatchcase
 
 from planc_host.source_snapshot import ABSENT, EMPTY, SourceSnapshot
-from planc_vocabulary.phrases import first_few
 from planc_vocabulary.source_languages import language_of
 
 LOCK_FILES = ("*.lock", "*-lock.json", "*-lock.yaml", "*.lockfile", "go.sum", "go.work.sum")
@@ -17,7 +16,6 @@ _OTHER_SOURCES = (
     "*.php", "*.lua", "*.cs", "*.ex", "*.erl", "*.scala",
 )  # fmt: skip
 _TRANSCRIPTS = ("*.log", "*.out", "*.err", "*.pid", "*junit*.xml", "coverage.xml")
-_MAX_LISTED = 3
 
 
 def changed_files(before: SourceSnapshot, now: SourceSnapshot) -> list[str] | None:
@@ -64,7 +62,3 @@ def is_source(name: str) -> bool:
 
 def matches(name: str, patterns: tuple[str, ...]) -> bool:
     return any(fnmatchcase(posixpath.basename(name), each) for each in patterns)
-
-
-def listed(names: list[str]) -> str:
-    return first_few(dict.fromkeys(names), _MAX_LISTED)

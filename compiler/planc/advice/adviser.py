@@ -30,6 +30,7 @@ from planc.syntax.foreign_syntax_rewrites import (
     line_at,
     suggest_rewrite,
 )
+from planc_vocabulary.phrases import backquoted, join_words
 
 _MAX_SECONDS = 0.9
 """An editor asks at each keystroke. The rest of one second is for the lines without trials."""
@@ -256,8 +257,12 @@ class _FileAdviser:
     ) -> Diagnostic:
         help = f"write {_shown(repair.text)}"
         help += f", or {_shown(alternative)}" if alternative else ""
-        notes = [f"the line does not give {_listed(best.invented)}"] if best.invented else []
-        notes += [f"this leaves out {_listed(best.ignored)}"] if best.ignored else []
+        remarks = {"the line does not give": best.invented, "this leaves out": best.ignored}
+        notes = [
+            f"{remark} {join_words(backquoted(dict.fromkeys(words)))}"
+            for remark, words in remarks.items()
+            if words
+        ]
         fix = self._edits(line, repair.text)
         bare = _without_fix(error)
         certain = best.is_exact and not alternative and _is_certain(line, repair)
@@ -312,7 +317,3 @@ def _outline(form: Form) -> str:
 
 def _shown(text: str) -> str:
     return " and then ".join(f"`{each.strip()}`" for each in text.split("\n"))
-
-
-def _listed(words: Iterable[str]) -> str:
-    return " and ".join(f"`{each}`" for each in dict.fromkeys(words))

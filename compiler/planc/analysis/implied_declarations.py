@@ -13,6 +13,7 @@ from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.symbol_tables import FileSymbols, Symbol, shared_label
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk, written_name
+from planc_vocabulary.phrases import backquoted, join_words
 from planc_vocabulary.port_selection import having_port
 
 _HTTP = "http"
@@ -145,7 +146,7 @@ def check_port(client: Symbol) -> None:
         client.problems.report(
             "which-port",
             client.span,
-            f"`{client.name}` could use the port {_either(ports)}",
+            f"`{client.name}` could use the port {join_words(backquoted(ports), 'or')}",
             help=f"choose one, as in `client {client.name} on port {ports[0]}`",
         )
 
@@ -226,7 +227,7 @@ def _report_targets(problems: DiagnosticSink, name: n.Name, targets: list[str]) 
     problems.report(
         "which-target",
         name.span,
-        f"`{name.id}` could run on {_either(targets)}",
+        f"`{name.id}` could run on {join_words(backquoted(targets), 'or')}",
         help=f"choose one, as in `workload {workload} on {targets[0]} {{ client {name.id} }}`"
         + (f", and run `{workload}`" if workload != name.id else ""),
     )
@@ -250,12 +251,8 @@ def check_own_clusters(scenario: n.Scenario, file: FileSymbols) -> None:
                 client.problems.report(
                     "which-target",
                     name.span,
-                    f"`{name.id}` could run on {_either([target, *rivals])}",
+                    f"`{name.id}` could run on {join_words(backquoted([target, *rivals]), 'or')}",
                     help=f"to run it on the scenario's cluster, rename that to `{target}`; "
                     "otherwise declare "
                     f"`workload {workload.name} on {target} {{ client {name.id} }}`",
                 )
-
-
-def _either(names: Iterable[str]) -> str:
-    return " or ".join(f"`{each}`" for each in names)

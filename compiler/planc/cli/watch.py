@@ -17,6 +17,7 @@ from planc.execution.runner.result import RunResult
 from planc.execution.runner.selection import ScenarioFilter
 from planc.project.project import Compiled, Project, compiled_plans, write_modules
 from planc_host.text_sanitizer import sanitize
+from planc_vocabulary.phrases import first_few
 
 POLL_INTERVAL = 0.05
 """Seconds between two checks of the files."""
@@ -47,7 +48,7 @@ class Watch:
                 except UsageError as error:
                     print_error(error)
                 if outputs := self._tracker.end_round():
-                    names = ", ".join(outputs[:3]) + (" and others" if outputs[3:] else "")
+                    names = first_few(outputs, 3)
                     print(sanitize(f"ignoring {names}, which the runs seem to rewrite"))
                 if not self._stopped.is_set() and not self._tracker.has_edits():
                     _load_compiler()

@@ -13,6 +13,7 @@ from planc.syntax.foreign_syntax_rewrites import Line, is_in_flow, line_at
 from planc.syntax.lalr import LalrParser
 from planc.syntax.lexer import END
 from planc_grammar.error_examples import ErrorFacts
+from planc_vocabulary.phrases import shorten
 
 _LAST_WORD = re.compile(r'("[^"\n]*"|[\w.%]+(?:/\w+)?|\S)$')
 _FIRST_WORD = re.compile(r"[\s}]*(\w*)")
@@ -81,8 +82,7 @@ class ErrorContext:
         """The rejected token, formatted for a message."""
         if self.line_ends:
             return "the file ends" if self.kind == END else "the line ends"
-        value = self.lexer.value
-        return f"`{value if len(value) <= 40 else value[:37] + '...'}`"
+        return f"`{shorten(self.lexer.value, 40, '...')}`"
 
     @property
     def place(self) -> Span:

@@ -13,6 +13,7 @@ from random import Random
 
 from planc_runtime.backend_support.sparse_files import PAGE, Range
 from planc_vocabulary.disk_outcomes import ChosenOutcome, DiskOutcome
+from planc_vocabulary.phrases import first_few
 
 SECTOR = 512
 _MAX_LISTED = 4
@@ -84,8 +85,8 @@ class Tear:
         if self.size < self.file.size:
             parts.append(f"{self.size} of {self.file.size} bytes remain")
         if lost:
-            listed = ", ".join(f"{low}-{high - 1}" for low, high in lost[:_MAX_LISTED])
-            more = f" and {len(lost) - _MAX_LISTED} more ranges" * (len(lost) > _MAX_LISTED)
+            listed = first_few((f"{low}-{high - 1}" for low, high in lost), _MAX_LISTED)
+            more = " ranges" * (len(lost) > _MAX_LISTED)
             is_old, is_new = lost[0][0] < self.file.floor, lost[-1][1] > self.file.floor
             state = " or ".join(["as last synced"] * is_old + ["zeros"] * is_new)
             parts.append(f"bytes {listed}{more} are {state}")

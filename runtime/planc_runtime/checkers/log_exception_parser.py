@@ -15,6 +15,7 @@ from pathlib import Path
 from planc_runtime.checkers.log_patterns import Log, lines_of
 from planc_runtime.checkers.log_traceback_parser import Raised, parse_tracebacks
 from planc_runtime.plan.excerpts import shape_of
+from planc_vocabulary.phrases import shorten
 
 MAX_LINES = 200_000
 """The number of lines read from each log. A recurring exception will have appeared by then."""
@@ -41,7 +42,7 @@ class LoggedException:
     """The location in user code, such as "plans/shop/stock.py:47"."""
 
     def __str__(self) -> str:
-        short = self.message if len(self.message) <= _MAX_WIDTH else f"{self.message[:_MAX_WIDTH]}…"
+        short = shorten(self.message, _MAX_WIDTH)
         return f"{short} ({self.place})" if self.place else short
 
 

@@ -60,6 +60,7 @@ from planc_runtime.history.operation import READS
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.text_conversion import number_text
 from planc_vocabulary.excuses import UNSUPPORTED_KEY
+from planc_vocabulary.phrases import first_few
 from planc_vocabulary.result_kinds import LOST
 
 _EXPECTATION = "no acknowledged write is lost"
@@ -116,7 +117,7 @@ def no_acknowledged_write_lost(
         return _possible_loss(missed[0])
     unread = sorted(key.name for key in keys if not key.reads)
     if unread:
-        named = ", ".join(unread[:5]) + (", ..." if len(unread) > 5 else "")
+        named = first_few(unread, 5)
         reason = (
             f"{plural(len(unread), 'key')} of {len(keys)} could not be read at the end: {named}"
         )

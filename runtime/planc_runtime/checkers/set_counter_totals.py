@@ -22,7 +22,7 @@ from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 from planc_runtime.history.operation import READS
 from planc_runtime.interfaces.text_conversion import number_text
-from planc_vocabulary.phrases import plural
+from planc_vocabulary.phrases import first_few, plural
 
 _ADDS = frozenset({"add", "append"})
 _MAX_LISTED = 5
@@ -258,8 +258,7 @@ def _unread_at_the_end(
 
 
 def _format_names(names: Sequence[Hashable], only: str) -> str:
-    shown = ", ".join(only if name is None else value_text(name) for name in names[:_MAX_LISTED])
-    return shown if len(names) <= _MAX_LISTED else f"{shown}, ..."
+    return first_few((only if name is None else value_text(name) for name in names), _MAX_LISTED)
 
 
 def _miscounted(

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from functools import lru_cache
 
+from planc_vocabulary.phrases import shorten
+
 _LONGEST = 80
 _TLS = re.compile(rb"[\x14-\x17]\x03[\x00-\x04]")
 _REQUEST = re.compile(rb"([A-Z]+ \S+) HTTP/1\.[01]\r\n")
@@ -20,15 +22,11 @@ def summarize_message(beginning: bytes) -> str:
         return "TLS"
     if found := _REQUEST.match(beginning) or _STATUS.match(beginning):
         _, _, body = beginning.partition(b"\r\n\r\n")
-        return _cut(f"{found[1].decode('latin-1')} {_text(body)}".rstrip())
-    return _cut(_text(beginning))
+        return shorten(f"{found[1].decode('latin-1')} {_text(body)}".rstrip(), _LONGEST)
+    return shorten(_text(beginning), _LONGEST)
 
 
 def _text(data: bytes) -> str:
     """Return the first printable run, which can follow a length prefix or another number."""
     found = _TEXT.search(data.decode("utf-8", "replace"))
     return found[0].strip() if found else ""
-
-
-def _cut(text: str) -> str:
-    return text if len(text) <= _LONGEST else text[: _LONGEST - 1] + "…"

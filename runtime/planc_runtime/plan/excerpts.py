@@ -7,6 +7,7 @@ import re
 from planc_host.secret_variables import CREDENTIAL_IN_TEXT, is_credential
 from planc_runtime.interfaces.text_conversion import printable
 from planc_runtime.results.known_secrets import SECRETS
+from planc_vocabulary.phrases import shorten
 
 WIDTH = 240
 EXAMINED = 8192
@@ -22,9 +23,9 @@ _WORD_WITH_DIGIT = re.compile(r"(?<![\w-])[A-Za-z_-]*+\d[\w-]*+")
 
 def excerpt(text: str, *, is_request: bool = False) -> str:
     """Return the start of a text. Secrets are masked first, since a cut would disguise them."""
-    start = SECRETS.redactor().data(_cut(text, EXAMINED))
+    start = SECRETS.redactor().data(shorten(text, EXAMINED))
     start = re.sub(r"\*{9,}", "********", start)
-    return printable(_cut(_without_credentials(" ".join(start.split()), is_request), WIDTH))
+    return printable(shorten(_without_credentials(" ".join(start.split()), is_request), WIDTH))
 
 
 def long_excerpt(text: str) -> str:
@@ -60,7 +61,3 @@ def _without_credentials(text: str, is_request: bool) -> str:
 def shape_of(text: str) -> str:
     """Return what stays the same when a message is repeated with other ids, keys and times."""
     return _WORD_WITH_DIGIT.sub("0", text[: 2 * WIDTH])[: WIDTH * 2 // 3]
-
-
-def _cut(text: str, width: int) -> str:
-    return text if len(text) <= width else f"{text[:width]}…"

@@ -23,7 +23,7 @@ from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.value_formatting import as_text, show
 from planc_runtime.results.known_secrets import SECRETS
-from planc_vocabulary.phrases import first_few
+from planc_vocabulary.phrases import first_few, shorten
 
 _SHORT = 60
 """Length in characters up to which a value is shown whole instead of as a difference."""
@@ -152,7 +152,7 @@ def _difference(one: str, left: Any, other: str, right: Any) -> str:
 def _spelled_out(text: str) -> str:
     """Show the code of each character outside ASCII, and of each space that follows another."""
     escaped = json.dumps(text[: 2 * _SHORT]).replace("  ", " \\u0020")
-    return _brief(escaped.replace("\\u2026", "…"))  # That is the mark of a cut.
+    return shorten(escaped.replace("\\u2026", "…"), _SHORT)  # That is the mark of a cut.
 
 
 def _pairs(left: Any, right: Any) -> Iterator[tuple[Any, Any, Any]]:
@@ -188,7 +188,7 @@ def _extra_elements(values: Any, others: Any) -> str:
             left[key] -= 1
         else:
             found.append(("another " if key in left else "", value))
-    return first_few((label + _brief(show(value)) for label, value in found), _MAX_LISTED)
+    return first_few((label + shorten(show(value), _SHORT) for label, value in found), _MAX_LISTED)
 
 
 def _frozen(value: Any) -> Hashable:
@@ -210,7 +210,3 @@ def _suffix_at(text: str, at: int) -> str:
     masked: str = SECRETS.redactor().data(text)
     start = max(0, at - _CONTEXT_CHARS)
     return ("…" if start else "") + masked[start:]
-
-
-def _brief(text: str) -> str:
-    return text[:_SHORT] + ("…" if len(text) > _SHORT else "")

@@ -7,6 +7,7 @@ from typing import Any
 
 from planc_runtime.interfaces.text_conversion import bytes_text, number_text, scalar_text
 from planc_runtime.plan.nodeset import Each, NodeSet
+from planc_vocabulary.phrases import shorten
 
 _LONGEST = 200
 
@@ -61,7 +62,7 @@ def show(value: Any) -> str:
         case _:
             text = as_text(value)
     text = _visible(text[: _LONGEST + 1]) if isinstance(value, str | list | tuple | dict) else text
-    return text if len(text) <= _LONGEST else text[: _LONGEST - 1] + "…"
+    return shorten(text, _LONGEST)
 
 
 def _visible(text: str) -> str:

@@ -23,7 +23,7 @@ from planc_runtime.interfaces.unit_formatting import show, show_literal
 from planc_runtime.report.model import WORST_FIRST, PlanReport, ScenarioReport
 from planc_runtime.results.json_record import Record
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
-from planc_vocabulary.phrases import plural
+from planc_vocabulary.phrases import plural, shorten
 
 ROWS = 100
 """The maximum number of rows. The other cases appear in the scenarios' own summaries."""
@@ -227,7 +227,7 @@ def _numbered(
 
 
 def _head(expectation: ExpectationSummary, time: int) -> str:
-    text = _cut(" ".join(expectation.text.split()).removeprefix("expect "))
+    text = shorten(" ".join(expectation.text.split()).removeprefix("expect "), MAX_LENGTH)
     return text if time == 1 else f"{text} ({time})"
 
 
@@ -263,11 +263,11 @@ def _shared(titles: Sequence[str]) -> str:
     """
     texts = list(dict.fromkeys(titles))
     if len(texts) == 1:
-        return _cut(texts[0])
+        return shorten(texts[0], MAX_LENGTH)
     words = [text.split() for text in texts]
     start = _common_prefix(words)
     end = _common_prefix([each[len(start) :][::-1] for each in words])[::-1]
-    return _cut(" ".join([*start, "…", *end]) if start or end else texts[0])
+    return shorten(" ".join([*start, "…", *end]) if start or end else texts[0], MAX_LENGTH)
 
 
 def _common_prefix(texts: Sequence[Sequence[str]]) -> list[str]:
@@ -279,12 +279,12 @@ def _common_prefix(texts: Sequence[Sequence[str]]) -> list[str]:
 def _value(value: Any, unit: str) -> str:
     match value:
         case str():
-            return _cut(value)
+            return shorten(value, MAX_LENGTH)
         case bool() | int() | float():
             amount = unit and not isinstance(value, bool)
             return show_literal(value, unit) if amount else scalar_text(value)
         case _:
-            return _cut(json.dumps(value, ensure_ascii=False, default=str))
+            return shorten(json.dumps(value, ensure_ascii=False, default=str), MAX_LENGTH)
 
 
 def _cell(cell: Measured, unit: str) -> Shown:
@@ -294,7 +294,3 @@ def _cell(cell: Measured, unit: str) -> Shown:
     if cell.least is not None and cell.greatest is not None and cell.least < cell.greatest:
         around = f"{show(cell.least, unit)} to {show(cell.greatest, unit)}"
     return Shown(cell.result, show(cell.value, unit), around)
-
-
-def _cut(text: str) -> str:
-    return text if len(text) <= MAX_LENGTH else f"{text[: MAX_LENGTH - 1].rstrip()}…"

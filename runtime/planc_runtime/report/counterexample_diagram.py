@@ -18,6 +18,7 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.node_role_timeline import class_of
 from planc_runtime.results.fault_selection import label_of
 from planc_runtime.results.summary import FaultSummary
+from planc_vocabulary.phrases import shorten
 
 LETTER = 7.0
 """The width of one character of a label, in pixels."""
@@ -151,7 +152,7 @@ def _bar(o: Mapping[str, Any], places: Mapping[float, float], top: float, right:
     x = places[_time(o["start"])]
     end = right - 10 if is_open else places[_time(o["end"])]
     full = str(o.get("text", ""))
-    text = full if len(full) <= MAX_LENGTH else full[: MAX_LENGTH - 1] + "…"
+    text = shorten(full, MAX_LENGTH)
     until = "with unknown outcome" if is_open else f"to {float(o['end']):.4f} s"
     on = f" on {o['node']}" if o.get("node") else ""
     title = f"client {o.get('process')}: {full}{on}, from {float(o['start']):.4f} s {until}"

@@ -8,6 +8,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_vocabulary.phrases import shorten
+
 WIDTH, LINE, LETTER = 250.0, 17.0, 6.9
 LETTERS, LINES = 34, 5
 LONGEST_KEY = 26
@@ -135,7 +137,7 @@ def _arrow(edge: Mapping[str, Any], source: Box, target: Box) -> Arrow:
     start, end = _border(source, cx, cy), _border(target, cx, cy)
     kind = str(edge.get("kind", ""))
     label = f"{kind} {edge.get('key', '')}".strip()
-    label = label if len(label) <= LONGEST_KEY else label[: LONGEST_KEY - 1] + "…"
+    label = shorten(label, LONGEST_KEY)
     return Arrow(
         path=f"M{start[0]:.1f},{start[1]:.1f} Q{cx:.1f},{cy:.1f} {end[0]:.1f},{end[1]:.1f}",
         x=round(0.25 * start[0] + 0.5 * cx + 0.25 * end[0], 1),

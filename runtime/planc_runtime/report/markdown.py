@@ -22,6 +22,7 @@ from planc_runtime.report.severity_counts import DEFAULT_SEVERITY, by_severity
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.quality_gate_results import GateResults
 from planc_runtime.results.summary import ScenarioVerdict
+from planc_vocabulary.phrases import shorten
 
 MAX_LENGTH = 56_000
 """The maximum number of characters, which leaves room for the gates above."""
@@ -241,9 +242,7 @@ def _row(scenario: ScenarioReport) -> str:
 def _details(cause: FailureGroup) -> list[str]:
     scenario, *others = cause.scenarios
     lines = describe(scenario.summary).splitlines()
-    text = "\n".join(
-        line if len(line) <= MAX_WIDTH else f"{line[:MAX_WIDTH]}…" for line in lines[:LINES]
-    )
+    text = "\n".join(shorten(line, MAX_WIDTH) for line in lines[:LINES])
     more = "\n..." if len(lines) > LINES else ""
     # A backslash escape would be visible inside an HTML element.
     title = as_markup(_on_one_line(scenario.summary.title))

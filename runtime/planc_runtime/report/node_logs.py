@@ -15,6 +15,7 @@ from pathlib import Path
 from planc_host.text_sanitizer import strip_escapes
 from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
 from planc_runtime.results.summary import NodeSummary
+from planc_vocabulary.phrases import shorten
 
 HEAD = 64 * 1024
 TAIL = 192 * 1024
@@ -92,5 +93,5 @@ def _add(log: Log, data: bytes, offset: int, noted: LogSizes) -> None:
     for line in data.splitlines(keepends=True):
         offset += len(line)
         text = strip_escapes(line.decode("utf-8", "replace").rstrip("\r\n"))
-        log.lines.append(text if len(text) <= MAX_WIDTH else text[:MAX_WIDTH] + "…")
+        log.lines.append(shorten(text, MAX_WIDTH))
         log.times.append(noted.when(offset))

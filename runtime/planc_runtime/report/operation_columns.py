@@ -19,6 +19,7 @@ from typing import Any
 from planc_runtime.history.operation_kinds import FLOW, FLOW_PROCESS, KIND
 from planc_runtime.report.jsonl_reader import read_records
 from planc_vocabulary.cluster_tag import ClusterTag
+from planc_vocabulary.phrases import shorten
 
 LIMIT = 100_000
 """The maximum number of individually shown operations per scenario."""
@@ -138,7 +139,7 @@ def _shown(value: Any) -> str:
     if value is None:
         return "nothing"
     text = value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
-    return text if len(text) <= MAX_LENGTH else text[: MAX_LENGTH - 1] + "…"
+    return shorten(text, MAX_LENGTH)
 
 
 def chosen(columns: Columns, evidence: Collection[int], limit: int) -> Sequence[int]:

@@ -10,6 +10,7 @@ from planc_runtime.results.excuse_lines import excuse_lines
 from planc_runtime.results.failure_text import failure_text, failures_of, states_failure
 from planc_runtime.results.manifest import DID_NOT_RUN, omission_totals
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.phrases import shorten
 from planc_vocabulary.result_kinds import ResultKind
 
 SENTENCE = 300
@@ -39,7 +40,7 @@ def in_short(summary: ScenarioSummary) -> str:
         for cause in failures_of(summary)[:1]:
             if not states_failure(summary.because, cause):
                 first, _ = _split(_quoted(cause))
-    return first if len(first) <= SENTENCE else f"{first[: SENTENCE - 1].rstrip()}…"
+    return shorten(first, SENTENCE)
 
 
 def _quoted(failure: ExpectationSummary) -> str:

@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc_host.source_changes import changed_files, listed
+from planc_host.source_changes import changed_files
 from planc_host.source_snapshot import SourceSnapshot
 from planc_runtime.report.model import RunReport, ScenarioReport
 from planc_runtime.report.plain_text import in_short
@@ -24,6 +24,7 @@ from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, set_verdict
 from planc_runtime.results.write_errors import explain_write_errors
+from planc_vocabulary.phrases import some_names
 
 _FAILURES = (ScenarioVerdict.FAILED, ScenarioVerdict.ERROR, ScenarioVerdict.INCONCLUSIVE)
 _FLAKY = "flaky: it passed only when `--lf` repeated it"
@@ -168,7 +169,7 @@ def as_scenario(result: CarriedResult, plan_folder: Path) -> ScenarioReport:
     if result.changed is None:
         note = f"stale: {note}, whose sources are unknown"
     elif result.changed:
-        note = f"stale: {note}, from before a change of {listed(result.changed)}"
+        note = f"stale: {note}, from before a change of {some_names(result.changed, 3)}"
     summary.carried = note
     if is_stale(result):
         for part in summary.parts:

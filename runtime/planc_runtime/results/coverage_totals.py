@@ -73,7 +73,7 @@ class Coverage:
         for each in self.omissions:
             nodes.setdefault((each.kind, each.text), {})[each.node] = None
         return [
-            ": ".join(filter(None, (kind.value, _listed(list(filter(None, names))), text)))
+            ": ".join(filter(None, (kind.value, first_few(filter(None, names), _MAX_NODES), text)))
             for (kind, text), names in nodes.items()
         ]
 
@@ -108,7 +108,3 @@ class Coverage:
 def _component_of(path: str, components: Iterable[str]) -> str:
     containing = (each for each in components if f"{path}/".startswith(f"{each}/"))
     return max(containing, key=len, default=REST)
-
-
-def _listed(names: Sequence[str]) -> str:
-    return first_few(names, _MAX_NODES)

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.results.confidence_intervals import wilson
+from planc_vocabulary.phrases import join_words
 
 KEY = "power"
 """The key in a verdict's data, and therefore in each expectation in `summary.json`."""
@@ -46,8 +47,7 @@ class Power:
     def __str__(self) -> str:
         """Return a sentence such as "47 of 50 stale reads would have been detected (...)"."""
         counted = [f"{each.detected} of {each.injected} {each.kind}" for each in self.kinds]
-        *some, last = counted or ["nothing"]
-        listed = f"{', '.join(some)} and {last}" if some else last
+        listed = join_words(counted) or "nothing"
         low, high = (f"{100 * bound:.0f} %" for bound in self.interval)
         return f"{listed} would have been detected (95 % interval {low} to {high})"
 

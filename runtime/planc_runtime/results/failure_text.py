@@ -14,6 +14,7 @@ from planc_runtime.interfaces.reply_class import in_plain_words
 from planc_runtime.results.account_rows import account_rows, fault_text, replica_rows
 from planc_runtime.results.story import WITHOUT_SERVICE, Story
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.phrases import shorten
 from planc_vocabulary.result_kinds import DIFFERENCES, ResultKind
 
 _IN_FULL, LISTED = 3, 6
@@ -134,7 +135,7 @@ def story_rows(story: Story) -> list[Row]:
 
 def evidence_rows(story: Story) -> list[Row]:
     if story.witness:
-        requests = (_cut(each.request, _QUOTED) for each in story.exchanges)
+        requests = (shorten(each.request, _QUOTED) for each in story.exchanges)
         rows = [Row(*each) for each in account_rows(story, story.witness, requests)]
     else:
         exchanges = (row for e in story.exchanges for row in exchange_rows(e, story.measured))
@@ -155,10 +156,10 @@ def _readable(rows: Iterable[Row]) -> list[Row]:
 def _race_rows(story: Story) -> Iterator[Row]:
     def lettered(label: str, texts: list[str]) -> Iterator[Row]:
         letters = ("A: ", "B: ") if len(set(texts)) > 1 else ("A and B: " if texts[1:] else "",)
-        return (Row(label, _cut(a + b, _QUOTED)) for a, b in zip(letters, texts, strict=False))
+        return (Row(label, shorten(a + b, _QUOTED)) for a, b in zip(letters, texts, strict=False))
 
     yield from lettered("request", [each.request for each in story.exchanges])
-    yield from (Row("order", _cut(each, _QUOTED)) for each in story.order)
+    yield from (Row("order", shorten(each, _QUOTED)) for each in story.order)
     yield from lettered("response", [each.response for each in story.exchanges])
 
 
@@ -174,10 +175,6 @@ def exchange_rows(exchange: Exchange, measured: str = "") -> Iterator[Row]:
     words = exchange.response.split(" ", 2)[-1]
     if times or len(words) <= _MIN_REPEAT or words not in measured:
         yield Row("response", exchange.response + times)
-
-
-def _cut(text: str, width: int) -> str:
-    return text if len(text) <= width else f"{text[: width - 1]}…"
 
 
 def reason_rows(summary: ScenarioSummary) -> list[Row]:

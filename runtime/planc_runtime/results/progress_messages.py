@@ -13,6 +13,8 @@ from dataclasses import asdict, dataclass, fields
 from enum import StrEnum
 from typing import TYPE_CHECKING, Any
 
+from planc_vocabulary.phrases import shorten
+
 if TYPE_CHECKING:
     from planc_runtime.results.summary import ScenarioSummary
 
@@ -281,8 +283,7 @@ def of_event(node_id: str, event: Mapping[str, Any]) -> ProgressLine | None:
 
 
 def _beginning(text: str) -> str:
-    line = text.partition("\n")[0]
-    return line if len(line) <= _MAX_QUOTED else f"{line[:_MAX_QUOTED]} ..."
+    return shorten(text.partition("\n")[0], _MAX_QUOTED, " ...")
 
 
 def encode(message: ProgressLine) -> str:

@@ -28,7 +28,7 @@ def test_varied_errors_displace_neither_a_frequent_nor_a_rare_kind():
     assert len(found) == KINDS
     assert (found[0].response, found[0].count) == ("500 shard 0 is frozen", 300)
     assert "403 rare" in [each.response for each in found]
-    assert max(len(each.response) for each in found) == WIDTH + 1
+    assert max(len(each.response) for each in found) == WIDTH
 
 
 @pytest.mark.parametrize(

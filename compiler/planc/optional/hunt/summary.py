@@ -27,7 +27,7 @@ from planc.tools.diff.render.markdown import code, plain
 from planc_runtime.results.failure_points import TrialOutcome
 from planc_vocabulary.faults import DAMAGING
 from planc_vocabulary.output_terms import explain_terms
-from planc_vocabulary.phrases import plural
+from planc_vocabulary.phrases import first_few, join_words, plural
 from planc_vocabulary.spellings import name_of
 
 _WITHOUT_VERDICT = {
@@ -145,9 +145,8 @@ def _omitted_actions(bases: Sequence[BaseScenario]) -> Iterator[str]:
 def _listed_checks(label: str, skipped: Iterable[tuple[str, str]]) -> list[str]:
     if not (checks := [f"`{text}`" for text in dict(skipped)]):
         return []
-    more = len(checks) - _LISTED_CHECKS
-    rest = f" and {more} more, which the report names" if more > 0 else ""
-    return _wrapped(f"{label}: {', '.join(checks[:_LISTED_CHECKS])}{rest}", None)
+    rest = ", which the report names" if len(checks) > _LISTED_CHECKS else ""
+    return _wrapped(f"{label}: {first_few(checks, _LISTED_CHECKS)}{rest}", None)
 
 
 def _wrapped(line: str, max_lines: int | None = 2) -> list[str]:
@@ -351,8 +350,7 @@ def _how_little(stats: HuntStats) -> str:
     if 2 * left > known or 2 * untraced > len(stats.points):
         total = f"at least {known}" if untraced else known
         parts.append(f"{known - left} of {total} trials at points" if known else "no failure point")
-    listed = " and ".join(filter(None, [", ".join(parts[:-1]), *parts[-1:]]))
-    return f", but the hunt has tried little: {listed}" if parts else ""
+    return f", but the hunt has tried little: {join_words(parts)}" if parts else ""
 
 
 def markdown_report(

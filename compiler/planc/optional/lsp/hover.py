@@ -22,6 +22,7 @@ from planc.tools.keyword_docs import (
     fenced,
 )
 from planc.vocabulary import FAULTS, MEASURES, UNITS
+from planc_vocabulary.phrases import first_few
 
 _MAX_DECLARATION_LINES = 12
 
@@ -138,8 +139,7 @@ def _describe_model(model: m.Declaration | None) -> str:
         case m.Let(value=value):
             return _describe_value(value)
         case m.Cluster(node_names=names) if names:
-            many = len(names) > 8
-            return f"nodes: {', '.join(names[:8])}{', ...' if many else ''} ({len(names)})"
+            return f"nodes: {first_few(names, 8)} ({len(names)})"
         case m.Client(has_over=False, port=str() as port):
             return f"over http on port {port}"
         case m.Workload(rate=m.Rate(start=start)):

@@ -11,6 +11,7 @@ from typing import Any
 from planc import model as m
 from planc.tools.diff.change import DIFFERENT
 from planc.tools.diff.change_collector import Differ
+from planc_vocabulary.phrases import shorten
 
 _MAX_TEXT_LENGTH = 100
 
@@ -49,4 +50,4 @@ def _text(value: Any, other: Any) -> str:
     if value is None or value in ([], {}):
         return "not set"
     text = json.dumps(value, ensure_ascii=False)
-    return text if len(text) <= _MAX_TEXT_LENGTH else text[: _MAX_TEXT_LENGTH - 3] + "..."
+    return shorten(text, _MAX_TEXT_LENGTH, "...")

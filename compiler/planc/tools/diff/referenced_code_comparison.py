@@ -78,8 +78,4 @@ def _subject(reference: CodeReference, changed: list[str]) -> str:
     folder = "" if reference.copied else reference.folder
     paths = [posixpath.normpath(posixpath.join(folder, each)) for each in changed]
     role = reference.role or ("copy of" if reference.copied else "code of")
-    return f"the {role} `{reference.name}` ({listed_files(paths)})"
-
-
-def listed_files(paths: list[str], limit: int = _MAX_LISTED_FILES) -> str:
-    return first_few(paths, limit)
+    return f"the {role} `{reference.name}` ({first_few(paths, _MAX_LISTED_FILES)})"

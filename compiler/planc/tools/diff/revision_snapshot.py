@@ -19,6 +19,7 @@ from planc.tools.diff.check_code.references import CheckReference
 from planc.tools.diff.config_comparison import Settings
 from planc.tools.diff.coverage_comparison import CoverageConfigs
 from planc.tools.diff.referenced_code_discovery import Code
+from planc_vocabulary.phrases import shorten
 
 _MAX_TEXT_LENGTH = 90
 
@@ -104,6 +105,4 @@ class Revision:
         excerpt = " ".join((lines or [""])[0].split())
         if len(lines) > 1:
             excerpt += " ... }" if excerpt.endswith("{") else " ..."
-        return (
-            excerpt if len(excerpt) <= _MAX_TEXT_LENGTH else excerpt[: _MAX_TEXT_LENGTH - 3] + "..."
-        )
+        return shorten(excerpt, _MAX_TEXT_LENGTH, "...")

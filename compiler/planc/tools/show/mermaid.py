@@ -14,6 +14,7 @@ from datetime import datetime, timedelta
 from planc.markup_escaping import markdown_text
 from planc.tools.show.diagram_model import Diagrams, StateMachine, Topology
 from planc.tools.show.timeline_builder import Bar, Timeline
+from planc_vocabulary.phrases import shorten
 
 _SAFE_CHARACTERS = str.maketrans(
     {":": "꞉", ";": ",", "#": "＃", '"': "'", "`": "'", "<": "‹", ">": "›",
@@ -184,7 +185,7 @@ def _fit_label(text: str, bar: Bar, among: Sequence[Bar]) -> str:
         start + _PADDING - _MILESTONE_WIDTH,
     )
     max_characters = int(max(available_widths) / _CHARACTER_WIDTH)
-    return text if len(text) <= max_characters else f"{text[: max_characters - 1].rstrip()}…"
+    return shorten(text, max_characters)
 
 
 # --- state machines ---

@@ -5,6 +5,8 @@ The output contains no scripts, links, fonts or images, so it is safe to embed a
 
 from __future__ import annotations
 
+from planc_vocabulary.phrases import shorten
+
 WIDTH = 960
 _STYLE = (
     "text{font-family:system-ui,-apple-system,'Segoe UI',sans-serif;font-size:12px;fill:#1f2328}"
@@ -33,8 +35,7 @@ def text_width(text: str, size: float = 6.6) -> float:
 
 def truncate(text: str, width: float, size: float = 6.6) -> str:
     """Shorten a string to fit a width."""
-    max_characters = max(int(width / size), 1)
-    return text if len(text) <= max_characters else text[: max(max_characters - 1, 1)] + "…"
+    return shorten(text, max(int(width / size), 2))
 
 
 class Canvas:

@@ -7,6 +7,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from planc.source import SourceFile, Span
+from planc_vocabulary.phrases import shorten
 
 
 class SourceText:
@@ -24,7 +25,7 @@ class SourceText:
         words = " ".join(first.split())
         if more:
             words = words.removesuffix("{").rstrip() + " ..."
-        return words if len(words) <= longest else words[: longest - 3] + "..."
+        return shorten(words, longest, "...")
 
 
 def seconds(value: float) -> str:

@@ -15,6 +15,7 @@ from planc.vocabulary.backends.capability_types import Support
 from planc.vocabulary.backends.docker_differences import DIFFERENCES
 from planc.vocabulary.backends.effect_counters import EFFECT_COUNTERS
 from planc.vocabulary.faults import FAULTS
+from planc_vocabulary.phrases import backquoted
 
 FILE = "backends.md"
 OTHER_FEATURES = {
@@ -136,7 +137,7 @@ def _fits(capability: str) -> list[str]:
 
 def _mode(mode: Mode) -> list[str]:
     lacking = _LOCAL_MODES[0].capabilities - mode.capabilities
-    names = _quoted(each for each in CAPABILITIES if each in lacking)
+    names = ", ".join(backquoted(each for each in CAPABILITIES if each in lacking))
     return [f"`{mode.name}`", mode.title, mode.needs, names or "nothing"]
 
 
@@ -169,11 +170,7 @@ def _grouped(notes: Mapping[str, str]) -> str:
     for capability in CAPABILITIES:
         if note := notes.get(capability):
             names[note].append(capability)
-    return "\n".join(f"- {_quoted(each)}: {note}" for note, each in names.items())
-
-
-def _quoted(names: Iterable[str]) -> str:
-    return ", ".join(f"`{name}`" for name in names)
+    return "\n".join(f"- {', '.join(backquoted(each))}: {note}" for note, each in names.items())
 
 
 def _statements(capability: str) -> str:

@@ -21,6 +21,8 @@ from google.protobuf import (
     wrappers_pb2,
 )
 
+from planc_vocabulary.phrases import backquoted, first_few, join_words
+
 Descriptor = Any
 """A descriptor of any kind. Their classes depend on protobuf's implementation."""
 
@@ -89,7 +91,8 @@ def find_service(name: str, known: Sequence[str]) -> str:
     """Return the full name of a service. Its package is optional if the name is unique."""
     found = [name] if name in known else [each for each in known if each.endswith(f".{name}")]
     if len(found) > 1:
-        raise SchemaError(f"several services are named `{name}`", f"write {_listed(found, ' or ')}")
+        choices = join_words(backquoted(found[:_MAX_LISTED]), "or")
+        raise SchemaError(f"several services are named `{name}`", f"write {choices}")
     if not found:
         short = [each.rpartition(".")[2] for each in known]
         raise SchemaError(f"there is no service `{name}`", _hint(name, known, short))
@@ -151,8 +154,4 @@ def _hint(word: str, known: Sequence[str], also: Sequence[str] = ()) -> str:
     by_lower_case = {each.lower(): each for each in (*known, *also)}
     if close := difflib.get_close_matches(word.lower(), by_lower_case, 1, 0.6):
         return f"did you mean `{by_lower_case[close[0]]}`?"
-    return f"available: {_listed(known, ', ') or 'none'}"
-
-
-def _listed(names: Sequence[str], separator: str) -> str:
-    return separator.join(f"`{each}`" for each in names[:_MAX_LISTED])
+    return f"available: {first_few(backquoted(known), _MAX_LISTED) or 'none'}"

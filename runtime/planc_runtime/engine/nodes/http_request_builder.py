@@ -11,6 +11,7 @@ from planc_runtime.plan.requests import NOTHING, Http
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.undecodable_body import Undecodable
 from planc_runtime.plan.value_formatting import show
+from planc_vocabulary.phrases import shorten
 
 _SHOWN = 120
 """The number of characters of a response that are quoted."""
@@ -38,4 +39,4 @@ def quoted(response: Any) -> str:
     """Return the beginning of a response on one line."""
     text = str(response) if isinstance(response, str | Undecodable) else show(response)
     text = " ".join(redacted(text.lstrip()[:EXAMINED]).split())
-    return text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
+    return shorten(text, _SHOWN)

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from planc_runtime.plan.excerpts import redacted
+from planc_vocabulary.phrases import shorten
 
 TAIL = 11
 """The number of lines that are shown. With their heading, they fit the terminal's evidence."""
@@ -70,8 +71,7 @@ def first_error(log: Path, start: int = 0) -> str:
 
 
 def _quoted(line: str) -> str:
-    line = redacted(line)
-    return line if len(line) <= _MAX_REASON else f"{line[:_MAX_REASON]}…"
+    return shorten(redacted(line), _MAX_REASON)
 
 
 def beginning(log: Path, start: int = 0) -> list[str]:

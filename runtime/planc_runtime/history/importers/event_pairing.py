@@ -19,6 +19,7 @@ from planc_runtime.history.importers.edn import text_of
 from planc_runtime.history.importers.value_decoding import Encoding, infer_encoding
 from planc_runtime.history.operation import Operation, Outcome
 from planc_vocabulary.operation_verbs import VERBS, canonical_verb
+from planc_vocabulary.phrases import first_few
 
 _OUTCOMES = {"ok": Outcome.OK, "fail": Outcome.FAIL, "info": Outcome.UNKNOWN}
 TYPES = ("invoke", *_OUTCOMES)
@@ -132,8 +133,8 @@ def _numbers(events: Sequence[Event], notes: list[str]) -> dict[Any, int]:
     others = [name for name in names if name not in numbers]
     numbers |= zip(others, count(max(numbers.values(), default=-1) + 1), strict=False)
     if others:
-        renamed = ", ".join(f"{name} is client {numbers[name]}" for name in others[:_MAX_LISTED])
-        notes.append(f"process {renamed}{', and so on' * (len(others) > _MAX_LISTED)}")
+        renamed = (f"{name} is client {numbers[name]}" for name in others)
+        notes.append(f"process {first_few(renamed, _MAX_LISTED)}")
     return numbers
 
 

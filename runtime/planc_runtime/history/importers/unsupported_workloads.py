@@ -10,7 +10,7 @@ from planc_runtime.history.importers.drain_expansion import DRAIN
 from planc_runtime.history.importers.value_decoding import is_transaction
 from planc_runtime.history.operation import Operation, Outcome
 from planc_vocabulary.operation_verbs import VERBS, canonical_verb
-from planc_vocabulary.phrases import noun_for
+from planc_vocabulary.phrases import backquoted, first_few, noun_for, shorten
 
 GENERATE = "generate"
 """The operation of Jepsen's unique-ids workload."""
@@ -42,13 +42,14 @@ def unsupported(operations: Sequence[Operation]) -> str | None:
     if workload := next((_WORKLOADS[name] for name in names if name in _WORKLOADS), None):
         return f"the `{workload}` workload"
     if names:
-        return f"the {noun_for(len(names), 'operation')} {_listed(names)}"
+        listed = first_few(backquoted(sorted(names)), _MAX_LISTED)
+        return f"the {noun_for(len(names), 'operation')} {listed}"
     for each in possible:
         if not _is_well_formed(each):
             if unknown_steps := set(_step_names(each)) - {"r", "w", "append", "read", "write"}:
                 return (
                     f"transactions with the {noun_for(len(unknown_steps), 'step')} "
-                    f"{_listed(unknown_steps)}"
+                    f"{first_few(backquoted(sorted(unknown_steps)), _MAX_LISTED)}"
                 )
             return f"`{each.f}` with the value {_shown(each.args)}"
     if _reads_all_writes(possible):
@@ -91,13 +92,6 @@ def _reads_all_writes(operations: Sequence[Operation]) -> bool:
     return collections and not any(isinstance(value, list) for value in written)
 
 
-def _listed(names: Iterable[str]) -> str:
-    ordered = sorted(names)
-    return ", ".join(f"`{name}`" for name in ordered[:_MAX_LISTED]) + ", ..." * (
-        len(ordered) > _MAX_LISTED
-    )
-
-
 def _shown(args: tuple[Any, ...]) -> str:
     text = repr(args[0] if len(args) == 1 else list(args))
-    return text if len(text) <= 80 else f"{text[:77]}..."
+    return shorten(text, 80, "...")

@@ -21,6 +21,7 @@ from planc_runtime.plan.compose_reference import ComposeReference
 from planc_runtime.plan.entities import Cluster
 from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.phrases import first_few
 
 Stacks = dict[tuple[str, ...], Stack]
 
@@ -53,7 +54,7 @@ def _unset_variables(stack: Stack, root: Path) -> list[str]:
     if not stack.unset:
         return []
     first = next(iter(stack.unset.values()))
-    names = ", ".join(list(stack.unset)[:8]) + (", ..." if len(stack.unset) > 8 else "")
+    names = first_few(stack.unset, 8)
     where = f"{os.path.relpath(first.path, root)}:{first.line}"
     return [f"{where}: not set in the environment or in .env, and therefore empty: {names}"]
 

@@ -31,7 +31,7 @@ from planc_runtime.optional.overlaps.worker_start import LONGEST_START, WorkerSt
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.overlaps import ExploreTogether, KnownHarm
 from planc_vocabulary.overlaps import ADVISORY, UNTESTED, Harm
-from planc_vocabulary.phrases import first_few, plural
+from planc_vocabulary.phrases import plural, some_names
 from planc_vocabulary.result_kinds import (
     DIFFERENCES,
     OTHER_DOUBTS,
@@ -41,7 +41,6 @@ from planc_vocabulary.result_kinds import (
 )
 
 TEXT = "explore together"
-_LISTED = 6
 _TESTED = "tested"
 
 
@@ -304,18 +303,18 @@ class Conclusion:
             )
         reads = (each.call.name for each in session.reads if each.call.may_write)
         if idle := [name for name in reads if all(gap.call != name for gap in gaps)]:
-            yield f"taken for reads, because they changed no record: {_listed(idle)}"
+            yield f"taken for reads, because they changed no record: {some_names(idle)}"
         if saving := [each.call.name for each in session.get_writes.reads_with_changes()]:
             yield (
                 "taken for reads, because they only keep a count, a time, a log, a cache, "
-                f"statistics or a form's token: {_listed(saving)}; to test a GET as a write, "
+                f"statistics or a form's token: {some_names(saving)}; to test a GET as a write, "
                 "give its operation a parameter `other mark` and `unknown when code >= 400`, "
                 "and pass any value"
             )
         if timed := sorted(map(_timed_text, observer.relevance.timed)):
-            yield f"not tested: what a timer or an unknown job does to {_listed(timed)}"
+            yield f"not tested: what a timer or an unknown job does to {some_names(timed)}"
         if silent := sorted(self.workers.silent):
-            yield f"not tested: any jobs of {_listed(silent)}, which opened no connection"
+            yield f"not tested: any jobs of {some_names(silent)}, which opened no connection"
         yield from observer.watch.blind_spots if observer.watch else ()
 
     def _routine_notes(self) -> Iterator[str]:
@@ -332,12 +331,12 @@ class Conclusion:
             yield f"left out: the last {tally.left_out} of {total}; `planc hunt` runs them"
         yield from observer.databases.unread
         if prompt := sorted(session.job_finder.unfollowed):
-            yield f"no job was awaited, because the last run showed none: {_listed(prompt)}"
+            yield f"no job was awaited, because the last run showed none: {some_names(prompt)}"
         if spared := " and ".join(sorted(set(tally.spared))):
             yield f"only some writes met {spared}; `planc hunt` tries the others"
         unused = (e for e in tally.listed if e.result == NOT_NEEDED)
         if needless := [f"{each.calls} under `{each.schedule}`" for each in unused]:
-            yield f"not needed, because the write does not use that service: {_listed(needless)}"
+            yield f"not needed, because the write does not use that service: {some_names(needless)}"
         if tally.void:
             yield f"{plural(tally.void, 'trial')} tested nothing: no call was held or accepted"
         if tally.behind_mutex:
@@ -347,30 +346,32 @@ class Conclusion:
             )
         for reason in dict.fromkeys(tally.unreached_limits.values()):
             names = [e.call.name for e, own in tally.unreached_limits.items() if own == reason]
-            yield f"not tried at a limit, because {reason}: {_listed(names)}"
+            yield f"not tried at a limit, because {reason}: {some_names(names)}"
         for alarm in tally.allowed:
             yield f"the plan allows {alarm.kind} {finding_text.target(alarm)}"
         if fresh := [each.call.name for each in session.writes if each.needs_fresh_records]:
             cause = session.restore_obstacle or "they behave differently after a restore"
-            yield f"tried on fresh records ({cause}): {_listed(fresh)}"
+            yield f"tried on fresh records ({cause}): {some_names(fresh)}"
         if session.skipped:
-            yield f"only sent in order, as the plan allows: {_listed(sorted(session.skipped))}"
+            yield f"only sent in order, as the plan allows: {some_names(sorted(session.skipped))}"
         if tally.apart:
-            yield f"not paired, because they work in no common state: {_listed(tally.apart)}"
+            yield f"not paired, because they work in no common state: {some_names(tally.apart)}"
         if omitted := sorted(observer.relevance.omitted):
-            yield f"taken for logs or sessions, unless a read shows harm: {_listed(omitted)}"
+            yield f"taken for logs or sessions, unless a read shows harm: {some_names(omitted)}"
         if periodic := sorted(map(_timed_text, observer.effects.periodic)):
-            yield f"not compared, because they also arrive without a call: {_listed(periodic)}"
+            yield f"not compared, because they also arrive without a call: {some_names(periodic)}"
         if refused := [each.call.name for each in self.missed_jobs.refused]:
-            yield f"refused after the trials, so not checked for a late worker: {_listed(refused)}"
+            calls = some_names(refused)
+            yield f"refused after the trials, so not checked for a late worker: {calls}"
         if shared := sorted(observer.relevance.timer_rows):
-            yield f"not compared: the rows that a timer adds to {_listed(shared)}"
+            yield f"not compared: the rows that a timer adds to {some_names(shared)}"
         if early := [each.call.name for each in session.before_jobs]:
-            yield f"refused after the last write's job, so sent without it: {_listed(early)}"
+            yield f"refused after the last write's job, so sent without it: {some_names(early)}"
         if broken := [each.call.name for each in session.broken_in_order]:
-            yield f"got a server error in order, and worked at another attempt: {_listed(broken)}"
+            calls = some_names(broken)
+            yield f"got a server error in order, and worked at another attempt: {calls}"
         if random := observer.relevance.random_columns:
-            yield f"not compared, because they differ between equal runs: {_listed(random)}"
+            yield f"not compared, because they differ between equal runs: {some_names(random)}"
 
 
 def _with_evidence(alarms: Sequence[Alarm]) -> list[dict[str, object]]:
@@ -411,7 +412,3 @@ def _gap_texts(gaps: Sequence[Gap], *, with_line: bool) -> Iterator[str]:
         target = next(each for each in gaps if each.reason == reason).target
         line = f'`allow {UNTESTED} {target} "REASON"` in the block accepts that'
         yield f"{text} ({line})" if with_line else text
-
-
-def _listed(names: Sequence[str]) -> str:
-    return first_few(dict.fromkeys(names), _LISTED)

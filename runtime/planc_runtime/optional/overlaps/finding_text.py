@@ -21,7 +21,7 @@ from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Excuse, Method
 from planc_runtime.plan.excerpts import EXAMINED, excerpt
 from planc_vocabulary.overlaps import ADVISORY, Harm, Incident
-from planc_vocabulary.phrases import first_few, plural
+from planc_vocabulary.phrases import first_few, plural, shorten
 
 _WIDTH = 74
 """What a terminal of 80 columns leaves for evidence."""
@@ -228,7 +228,7 @@ def _unfinished(alarm: Alarm, place: str) -> str:
     if alarm.counterparts:
         stored = f"it stores {first_few(_stored_rows(alarm), _SHOWN_COLUMNS)}"
         state = stored if alarm.places[0] in alarm.counterparts else f"{stored}, and {state}"
-    return f"{state}, although a retry gets {_cut(exchange_of(alarm.retry).response, _WIDTH)}"
+    return f"{state}, although a retry gets {shorten(exchange_of(alarm.retry).response, _WIDTH)}"
 
 
 def _stored_rows(alarm: Alarm) -> Iterator[str]:
@@ -304,7 +304,7 @@ def _sql(statement: SqlStatement, *, is_whole: bool) -> str:
     if is_whole:
         return excerpt(text)
     text = excerpt(_UUID.sub(r"\1…", _QUOTING.sub(r"\1", text)))
-    return text if text.upper().startswith("UPDATE") else _cut(text, _LINE)
+    return text if text.upper().startswith("UPDATE") else shorten(text, _LINE)
 
 
 def _in_order(lines: Sequence[Line]) -> list[str]:
@@ -331,7 +331,7 @@ def rows(alarm: Alarm) -> Iterator[str]:
             previous = row
     for reply in list(alarm.broken.values())[:1]:
         exchange = exchange_of(reply)
-        yield f"from then on, {exchange.request} gets {_cut(exchange.response, _WIDTH)}"
+        yield f"from then on, {exchange.request} gets {shorten(exchange.response, _WIDTH)}"
     if telltale := alarm.telltale:
         field = ".".join(telltale.path) or "the value"
         yield excerpt(f"{field} in the response to {exchange_of(telltale.reply).request}")
@@ -421,8 +421,4 @@ def _cells(row: Any, names: Sequence[str]) -> str:
 def _value(cell: Any) -> str:
     if cell is None:
         return "NULL"
-    return str(cell) if isinstance(cell, Decimal | bool) else f"'{_cut(excerpt(cell), 40)}'"
-
-
-def _cut(text: str, width: int) -> str:
-    return text if len(text) <= width else f"{text[: width - 1]}…"
+    return str(cell) if isinstance(cell, Decimal | bool) else f"'{shorten(excerpt(cell), 40)}'"

@@ -9,7 +9,7 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.optional.suites.junit import Report
 from planc_runtime.optional.suites.traffic import Traffic
 from planc_runtime.results.story import EVIDENCE_LINES
-from planc_vocabulary.phrases import first_few, plural
+from planc_vocabulary.phrases import first_few, plural, shorten
 from planc_vocabulary.result_kinds import ResultKind
 
 COMMAND = ""
@@ -105,5 +105,4 @@ def listed(tests: Collection[str]) -> str:
 
 
 def _printable(line: str) -> str:
-    text = "".join(each if each.isprintable() else " " for each in line[:_WIDTH])
-    return text + "…" * (len(line) > _WIDTH)
+    return "".join(each if each.isprintable() else " " for each in shorten(line, _WIDTH))

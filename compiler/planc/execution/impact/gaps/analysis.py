@@ -101,8 +101,9 @@ def _scenario_notes(
                if (plan.source, each.title) in own]  # fmt: skip
     if missing:
         yield (
-            f"{len(missing)} of {len(own)} scenarios were not measured ({_abbreviate(missing)}), "
-            f"so code that only they run is listed too: {MEASURE_COMMAND}"
+            f"{len(missing)} of {len(own)} scenarios were not measured "
+            f"({first_few(missing, _MAX_LISTED)}), so code that only they run is listed too: "
+            f"{MEASURE_COMMAND}"
         )
 
 
@@ -111,26 +112,22 @@ def _file_notes(
 ) -> Iterator[str]:
     if coverage.stale:
         yield (
-            f"edited since the measurement: {_abbreviate(sorted(coverage.stale))}; measure again: "
-            f"{MEASURE_COMMAND}"
+            f"edited since the measurement: {first_few(sorted(coverage.stale), _MAX_LISTED)}; "
+            f"measure again: {MEASURE_COMMAND}"
         )
     if coverage.uninstrumented:
         yield (
             "Go code that was built without counters is omitted: "
-            f"{_abbreviate(sorted(coverage.uninstrumented))}; name its packages and the main one "
-            "in `go build -cover -coverpkg=A/...,B/...`"
+            f"{first_few(sorted(coverage.uninstrumented), _MAX_LISTED)}; name its packages and the "
+            "main one in `go build -cover -coverpkg=A/...,B/...`"
         )
     for suffix, (language, command) in _LANGUAGES.items():
         if files := [path for path in unmeasured if path.endswith(suffix)]:
             yield (
                 f"no {language} code was measured, so these files are omitted: "
-                f"{_abbreviate(files)}; to measure them: {command}"
+                f"{first_few(files, _MAX_LISTED)}; to measure them: {command}"
             )
     if tree.git is None:
         yield "the project is not in a git repository, so gaps are ranked by size only"
     elif tree.git.shallow:
         yield "the clone is shallow, so some commits are not counted: git fetch --unshallow"
-
-
-def _abbreviate(names: Sequence[str]) -> str:
-    return first_few(names, _MAX_LISTED)

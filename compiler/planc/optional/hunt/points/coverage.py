@@ -15,7 +15,7 @@ from planc_runtime.results.failure_points import (
 )
 from planc_vocabulary.disk_outcomes import OUTCOMES, parse_outcome
 from planc_vocabulary.hunt_faults import DISK_ERRORS
-from planc_vocabulary.phrases import first_few, plural
+from planc_vocabulary.phrases import first_few, plural, shorten
 
 FAULT_NAMES = {
     "crash": "crash",
@@ -131,8 +131,8 @@ class PointCoverage:
             more = f" and {len(gaps) - count} more" if gaps[count:] else ""
             text = f"{line}; not covered: {', '.join(gaps[:count])}"
             if len(text + more) <= _WIDTH or count == 1:
-                return _shortened(text, _WIDTH - len(more)) + more
-        return _shortened(line, 2 * _WIDTH)
+                return shorten(text, _WIDTH - len(more), "...") + more
+        return shorten(line, 2 * _WIDTH, "...")
 
     def full_statement(self) -> str:
         gaps = "; ".join(self.gaps()) if self.is_traced else ""
@@ -213,11 +213,12 @@ class PointCoverage:
             kinds = {FAULT_NAMES[each.kind] for each in trials}
             which = min(kinds) if len(kinds) == 1 else plural(len(trials), "trial")
             places = [known.points[index] for index in sorted({each.point for each in trials})]
-            yield f"{_listed(places)} ({which}: {reason})"
+            yield f"{first_few(map(str, places), _NAMED)} ({which}: {reason})"
         if spared := [e for index, e in enumerate(known.points) if index not in by_point]:
-            yield f"{_listed(spared)} ({NO_FAULT})"
+            yield f"{first_few(map(str, spared), _NAMED)} ({NO_FAULT})"
         if known.background:
-            yield f"{_listed(known.background)} (the idle cluster does that too)"
+            idle = first_few(map(str, known.background), _NAMED)
+            yield f"{idle} (the idle cluster does that too)"
         yield from (f"`{check}` ({why})" for check, why in known.undecided_checks.items())
         yield from (f"`{check}` (it fails without a fault)" for check in self.omitted_checks)
         yield from self._notes()
@@ -307,11 +308,3 @@ def describe_trial(trial: PointTrial, point: Point) -> str:
     text = f"{FAULT_NAMES[trial.kind]}{files}{partial} {trial.moment} {point}"
     more = "more load and " if trial.goes_on else ""
     return f"{text}, then {more}a {FAULT_NAMES[trial.restart]}" if trial.restart else text
-
-
-def _listed(points: list[Point]) -> str:
-    return first_few(map(str, points), _NAMED)
-
-
-def _shortened(text: str, width: int) -> str:
-    return text if len(text) <= width else f"{text[: width - 3]}..."

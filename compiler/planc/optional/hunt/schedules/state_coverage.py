@@ -43,17 +43,13 @@ class StateCoverage:
         if only_node:
             hit = {kind for kind, role in self.injections if role in kinds_by_role}
             if missed := sorted(frozenset().union(*kinds_by_role.values()) - hit):
-                yield f"{only_node} was not hit by {_listed(missed)}"
+                yield f"{only_node} was not hit by {', '.join(map(name_of, missed))}"
             return
         for role, kinds in kinds_by_role.items():
             if not self.roles[role]:
                 yield f"no node had the role {role}"
             elif missed := sorted(kind for kind in kinds if not self.injections[kind, role]):
-                yield f"no {role} was hit by {_listed(missed)}"
-
-
-def _listed(kinds: Iterable[str]) -> str:
-    return ", ".join(map(name_of, kinds))
+                yield f"no {role} was hit by {', '.join(map(name_of, missed))}"
 
 
 def measure_coverage(events: Iterable[Event]) -> StateCoverage:

@@ -13,9 +13,8 @@ from planc.optional.init.printing.verdict_gaps import NO_WRITE
 from planc.optional.init.recording.survey.entries import NEEDS_LOGIN, Entry
 from planc.optional.init.starting.stack_facts import has_containers
 from planc_formats.optional.compose.stack import plan_name
-from planc_vocabulary.phrases import first_few
+from planc_vocabulary.phrases import some_names
 
-_MAX_LISTED = 6
 _HOW_TO_RECORD = (
     "planc init                     # in a terminal: prints a URL, and records what you do there",
     "planc init --record 'COMMAND'  # records your API tests, or a Playwright script",
@@ -61,20 +60,20 @@ def _title(step: Step, writes: Iterable[Step]) -> str:
         return f"{step.label}, for an existing record"
     shared = {slot.name for each in twins for slot in each.body_slots}
     own = [each.name for each in step.body_slots if each.name not in shared]
-    return f"{step.label}, with {_some(own)}" if twins and own else step.label
+    return f"{step.label}, with {some_names(own)}" if twins and own else step.label
 
 
 def _exercised(plan: StackPlan) -> Iterator[str]:
     facts = plan.facts
     bound = facts.learned_load.bound
     if bound.account and plan.draft.workloads:
-        yield f"once in each scenario: {_some(bound.steps[at].label for at in bound.account)}"
+        yield f"once in each scenario: {some_names(bound.steps[at].label for at in bound.account)}"
     for api in facts.assumed:
-        labels = _some(each.label for each, _ in api.requests)
+        labels = some_names(each.label for each, _ in api.requests)
         service, port = plan_name(api.entry_point.service), api.entry_point.port
         yield f"on {service}:{port}, from {api.source}: {labels}"
     if links := [" -> ".join(map(plan_name, link)) for link in facts.links]:
-        yield f"dependencies: {_some(links)}"
+        yield f"dependencies: {some_names(links)}"
     yield from plan.scenarios.summary()
 
 
@@ -85,7 +84,7 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
     checked = {each.write.step.label for each in plan.checks}
     for label, reason in facts.learned_load.left_out:
         reasons[reason].append(f"another {label}" if label in checked else label)
-    yield from (f"{_some(labels)}: {reason}" for reason, labels in reasons.items())
+    yield from (f"{some_names(labels)}: {reason}" for reason, labels in reasons.items())
     for write in facts.writes:
         label, marks, listing = write.step.label, write.footprint.marks, write.listing
         yield from (f"{label}: {each}" for each in write.footprint.left_out)
@@ -100,7 +99,8 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
     for entry in facts.entries:
         yield from _rejected(entry)
     for api in (each for each in facts.assumed if each.omitted):
-        yield f"further operations on {plan_name(api.entry_point.service)}: {_some(api.omitted)}"
+        service = plan_name(api.entry_point.service)
+        yield f"further operations on {service}: {some_names(api.omitted)}"
     entry_points = {each.step.entry_point.service for each in facts.writes}
     workers = [each for each in facts.workers if each not in entry_points]
     if facts.writes and workers and not any(each.is_late for each in facts.writes):
@@ -122,9 +122,9 @@ def _rejected(entry: Entry) -> Iterator[str]:
         by_status[NEEDS_LOGIN[0] if status in NEEDS_LOGIN else status].append(request.label)
     for status, labels in sorted(by_status.items(), key=lambda each: each[0] not in NEEDS_LOGIN):
         what = "need a login" if status in NEEDS_LOGIN else f"got {status or 'no response'}"
-        yield f"{len(labels)} of {entry.known} operations on {service} {what}: {_some(labels)}"
+        yield f"{len(labels)} of {entry.known} operations on {service} {what}: {some_names(labels)}"
     if entry.omitted:
-        yield f"further operations on {service}: {_some(entry.omitted)}"
+        yield f"further operations on {service}: {some_names(entry.omitted)}"
 
 
 def _failed(plan: StackPlan) -> Iterator[str]:
@@ -150,16 +150,12 @@ def _gaps(plan: StackPlan) -> Iterator[str]:
 
 def _services(names: Iterable[str]) -> str:
     """List services under the names that the plan and its runs use."""
-    return _some(map(plan_name, names))
-
-
-def _some(items: Iterable[str]) -> str:
-    return first_few(dict.fromkeys(items), _MAX_LISTED)
+    return some_names(map(plan_name, names))
 
 
 def secret_places(steps: Iterable[Step], variable: str) -> str:
     """Say where the recording had the value of a variable, without showing the value."""
-    return _some(
+    return some_names(
         place
         for step in steps
         for slot, place in _places(step)

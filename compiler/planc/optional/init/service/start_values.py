@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from planc.optional.init.service.settings.project_settings import ProjectSettings
 from planc.optional.init.service.settings.setting import Origin, Setting
+from planc_vocabulary.phrases import first_few
 
 _FILLER = "cafe"
 """Valid as hexadecimal and as Base64, and too regular for anyone to take it for a real key."""
@@ -56,7 +57,7 @@ def start_values(project: ProjectSettings, wired: Collection[str]) -> StartValue
         if is_read and not is_known and _OWN_SECRET.fullmatch(each.name):
             found.variables[each.name] = _secret(each.name)
     if left:
-        listed = ", ".join(left[:_MAX_LISTED]) + ", ..." * (len(left) > _MAX_LISTED)
+        listed = first_few(left, _MAX_LISTED)
         found.notes.append(
             f"{loaded[left[0]].file} has no real value for {listed}; "
             "if the service needs one, add --env NAME=VALUE"

@@ -16,8 +16,8 @@ from planc.tools.diff.check_code.reader import CheckCode, Place
 from planc.tools.diff.check_code.references import CheckReference, Kind, check_references
 from planc.tools.diff.declaration_usage import DeclarationUsage
 from planc.tools.diff.digests import digest
-from planc.tools.diff.referenced_code_comparison import listed_files
 from planc.tools.diff.revision_snapshot import Revision, Snapshot
+from planc_vocabulary.phrases import first_few
 
 _MAX_LISTED_PLACES = 10
 _SUBJECTS = {
@@ -47,7 +47,7 @@ def compare_check_code(
             yield Change(
                 DIFFERENT,
                 "python",
-                f"{subject} ({_listed(_changed_places(before, after))})",
+                f"{subject} ({_name_places(_changed_places(before, after))})",
                 stable_text=subject,
                 new_span=item.span,
                 plan=item.span.path,
@@ -70,7 +70,7 @@ def compare_pytest(old: Snapshot, new: Snapshot) -> Iterator[Change]:
     if old.pytest.plugins.units != new.pytest.plugins.units:
         changed = _changed_places(old.pytest.plugins, new.pytest.plugins) or [Place("conftest.py")]
         subject = "the code that pytest runs with each scenario"
-        change = _of_pytest(changed[0].path, f"{subject} ({_listed(changed)})")
+        change = _of_pytest(changed[0].path, f"{subject} ({_name_places(changed)})")
         yield change.changed(stable_text=subject, content=digest(*new.pytest.plugins.units))
 
 
@@ -93,5 +93,5 @@ def _changed_places(old: CheckCode, new: CheckCode) -> list[Place]:
     return changed or sorted({Place(each.path) for each in places})
 
 
-def _listed(places: list[Place]) -> str:
-    return listed_files([each.text for each in places], _MAX_LISTED_PLACES)
+def _name_places(places: list[Place]) -> str:
+    return first_few((each.text for each in places), _MAX_LISTED_PLACES)

@@ -22,6 +22,7 @@ from planc.tools.diff.render.shared_text import (
     notes,
     summary,
 )
+from planc_vocabulary.phrases import shorten
 
 _MAX_LENGTH = 60_000
 _MAX_STATEMENT = 200
@@ -116,7 +117,7 @@ def _statement(change: Change, context: RenderContext) -> str:
     line = plain(sources[span.path].line(span.line))
     if line.removesuffix(" {") in plain(change.new or change.old):
         return ""
-    return line if len(line) <= _MAX_STATEMENT else f"{line[:_MAX_STATEMENT]}..."
+    return shorten(line, _MAX_STATEMENT, "...")
 
 
 def _lines(change: Change) -> str:

@@ -22,7 +22,7 @@ from planc_runtime.checkers.linearizable.unique_values.element_lifetime_interval
     Lifetime,
     covering,
 )
-from planc_vocabulary.phrases import plural
+from planc_vocabulary.phrases import join_words, plural
 
 
 def invalid_empty_take(
@@ -131,7 +131,7 @@ def format_values(found: ContainerHistory, positions: Sequence[int]) -> str:
     named = [found.name(position) for position in positions[:3]]
     if len(positions) > len(named):
         named.append(plural(len(positions) - len(named), "other"))
-    return " and ".join(named) if len(named) < 3 else f"{', '.join(named[:-1])} and {named[-1]}"
+    return join_words(named)
 
 
 def describe_unknown_takes(lost: Sequence[Call], take: str) -> str:
