@@ -37,7 +37,6 @@ from planc.analysis.scenario_resolver import (
     title_text,
 )
 from planc.analysis.scope import Local, Scope
-from planc.analysis.seed_checks import check_seeds
 from planc.analysis.service_resolver import service
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.sql_interleaving_resolver import schedule
@@ -317,7 +316,7 @@ class Analyzer:
         allows = [node for node in file.tree.declarations if isinstance(node, n.Allow)]
         declarations = self.used_declarations(symbols, scenarios)
         used = (self.registry[each.key] for each in declarations)
-        plan = m.Plan(
+        return m.Plan(
             path=file.path,
             line=header.span.line,
             title=title,
@@ -335,9 +334,6 @@ class Analyzer:
             declarations=declarations,
             scenarios=scenarios,
         )
-        nodes = (node for node in file.tree.declarations if isinstance(node, n.Scenario))
-        check_seeds(self.problems, plan, header, nodes)
-        return plan
 
     def scenarios(self, file: SourceTree, symbols: FileSymbols) -> tuple[m.Scenario, ...]:
         nodes = [node for node in file.tree.declarations if isinstance(node, n.Scenario)]

@@ -276,8 +276,6 @@ class ClientSpec:
     ok_on: frozenset[str] = frozenset()
     leaves_followers: bool = field(default=False, kw_only=True)
     """Whether an error without effect counts as misdirected at a node that does not lead."""
-    keeps_unread_lines: bool = field(default=False, kw_only=True)
-    """True under the simulators whose pinned seeds take a leftover line for the next reply."""
     resends: bool = True
     """False to return the reply of a node that is not responsible, instead of trying again."""
     intercept: Callable[[Any], Any] | None = None

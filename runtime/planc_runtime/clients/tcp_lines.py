@@ -18,7 +18,6 @@ Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 class LineTransport:
     def __init__(self, spec: ClientSpec) -> None:
         self._streams: dict[str, Streams] = {}
-        self._keeps_unread_lines = spec.keeps_unread_lines
         self.sent = False
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
@@ -69,7 +68,7 @@ class LineTransport:
         if reader.at_eof() or writer.is_closing():
             return False
         # Skipping the unread data would not be enough, because more of it may be on its way.
-        return self._keeps_unread_lines or not _has_unread_data(reader)
+        return not _has_unread_data(reader)
 
 
 def _has_unread_data(reader: asyncio.StreamReader) -> bool:

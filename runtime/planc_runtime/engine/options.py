@@ -34,7 +34,7 @@ class Options:
     verdict_only: bool = False
     """True to write no power and no messages, and no history if the scenario passes."""
     simulator: int | None = None
-    """The version of the simulator's behaviour; None: see `replay.simulator_version`."""
+    """The version of the simulator with which the seed was found, in place of the plan's."""
     control: str | None = None
     """The control to apply, with its settings."""
     survey: bool = False

@@ -5,27 +5,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Sequence
 
-from planc_runtime.backends.catalog import traits_of
-from planc_runtime.engine.options import Options
-from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.summary import ScenarioSummary
-from planc_vocabulary.simulator_versions import version_for
-
-
-def simulator_version(declaration: ScenarioDeclaration, options: Options) -> int | None:
-    """Return the simulator version for a scenario, or None on other backends."""
-    if not traits_of(options.backend).simulated:
-        return None
-    plan = declaration.plan
-    seed = plan.seed if declaration.seed is None else declaration.seed
-    # Another seed on the command line is a new run, not the one that the plan has saved.
-    pinned = seed is not None and options.seed in (None, seed)
-    return version_for(named_simulator(declaration, options), pinned=pinned)
-
-
-def named_simulator(declaration: ScenarioDeclaration, options: Options) -> int | None:
-    """Return the version that the command line, the scenario or the plan names, if any does."""
-    return options.simulator or declaration.simulator or declaration.plan.simulator
 
 
 def command(

@@ -22,7 +22,6 @@ from planc_runtime.engine.scenario_folder import (
 )
 from planc_runtime.engine.single_run import run_once
 from planc_runtime.engine.state.failed_systems import remember_failure
-from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.summary.early_endings import record_failed_clean_up
 from planc_runtime.engine.summary.initial_summary import initial_summary
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
@@ -38,7 +37,6 @@ from planc_vocabulary.controls.conditions import OVERLAP
 from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run, runs_for
-from planc_vocabulary.simulator_versions import STRESS_RUNS
 
 if TYPE_CHECKING:
     from planc_runtime.engine.repeated_runs import RepeatedRuns
@@ -103,8 +101,7 @@ def _joined(
 ) -> tuple[ScenarioSummary, list[FinishedRun]]:
     """Return the one summary of a scenario's runs, and the runs that count."""
     declaration, options, folder = config.declaration, config.options, config.folder
-    may_stress = declaration.stress is not False and is_at_least(STRESS_RUNS, config)
-    runs = runs_for(declaration.facts, stress=may_stress)
+    runs = runs_for(declaration.facts, stress=declaration.stress is not False)
     reset_folder(folder)
     # A control tests each check on the history of one run, which must therefore judge them all.
     has_controls = options.survey or options.control is not None

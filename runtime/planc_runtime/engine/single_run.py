@@ -34,7 +34,6 @@ from planc_runtime.engine.startup.launch_settings import build_programs
 from planc_runtime.engine.startup.private_env_files import private_values
 from planc_runtime.engine.state.known_mistakes import refuse_known_mistake, remember_openings
 from planc_runtime.engine.state.run_notes import RunNotes
-from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.stopwatch import Stopwatch
 from planc_runtime.engine.summary.early_endings import Excluded, is_scenario_error, record_error
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
@@ -59,7 +58,6 @@ from planc_vocabulary.hunt_faults import HUNT_ADVISORY
 from planc_vocabulary.io_steps import AT_STEP, SQL_STATEMENTS
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run
-from planc_vocabulary.simulator_versions import CURRENT, STRESS_RUNS
 
 if TYPE_CHECKING:
     from planc_runtime.engine.coverage_measurement import CoverageMeasurement
@@ -108,8 +106,7 @@ def run_once(
         fault_kinds |= options.prepared_faults
         if Feature.OVERLAPS in declaration.facts.features:
             fault_kinds |= _kinds_for_overlaps(options.backend)
-        simulator = summary.simulator or CURRENT
-        settings = Settings(summary.seed, folder, options.coverage, fault_kinds, alias, simulator)
+        settings = Settings(summary.seed, folder, options.coverage, fault_kinds, alias)
         settings = replace(settings, budget=_budget(), allow_hosts=options.allow_hosts)
         settings = replace(settings, may_adopt=_may_adopt(declaration))
         if uses_compose(declaration.clusters):
@@ -265,7 +262,7 @@ async def _run_in_world(
     notes.systems = world.running_systems if isinstance(world, NamesSystems) else ()
     if notes.is_running_system and not config.declaration.stress:
         config = replace(config, run=Run.DECLARED)
-    if config.declaration.facts.workloads and is_at_least(STRESS_RUNS, config):
+    if config.declaration.facts.workloads:
         summary.run = config.run
     await assemble(config, summary, world, notes).run(parameters)
 

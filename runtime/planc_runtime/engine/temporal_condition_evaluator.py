@@ -100,11 +100,6 @@ class Conditions:
     watching: list[InvariantMonitor] = field(default_factory=list)
     """The monitors that follow the observations now."""
 
-    @property
-    def context_of_waits(self) -> EvalContext:
-        """Under an earlier simulator, a wait has to end when it always has."""
-        return replace(self.context, omits_down_nodes=self.context.poll is None)
-
     async def show_invariants(self) -> None:
         """Let the invariants see what a step has done, which the next one may undo."""
         await self.context.refresh([each.condition for each in self.watching], patient=False)
@@ -152,7 +147,7 @@ class Conditions:
     ) -> tuple[float | None, Sample]:
         """Wait until a condition holds. Return the elapsed seconds or None, and the last sample."""
         clock = self.context.now
-        began, context = clock(), self.context_of_waits
+        began, context = clock(), self.context
         quiet = False if is_plain(condition) else None
         was_false = False
         if quiet is False:
@@ -550,9 +545,8 @@ class InvariantMonitor:
 
     async def prepare(self) -> None:
         """Poll what the condition reads, so that `watch` does not begin with an earlier state."""
-        if self.context.poll is not None:
-            await self.context.refresh(self.condition, patient=False)
-            self.since = self.context.now()
+        await self.context.refresh(self.condition, patient=False)
+        self.since = self.context.now()
 
     def start(self) -> tuple[asyncio.Task[None], Awaitable[None]]:
         """Prepare and watch in a new task. Also return the wait for the first observation."""
@@ -565,8 +559,6 @@ class InvariantMonitor:
                 self._end_first_look()
 
         self._first_look = first_look = asyncio.get_running_loop().create_future()
-        if self.context.poll is None:
-            self._end_first_look()
         return asyncio.create_task(prepare_and_watch()), first_look
 
     def _end_first_look(self) -> None:

@@ -89,8 +89,6 @@ class ActiveFaults:
     _topology: FaultTopology
     _line: Callable[[SourceLocation | None], PlanLine]
     _emit: Callable[..., None]
-    heals_by_node: bool = True
-    """False for earlier simulators, on which healing one node ends a fault on all of its nodes."""
     all: list[ActiveFault] = field(default_factory=list)
     """Every fault of the scenario so far, including those that have been healed."""
     armed: ArmedFaults = field(init=False)
@@ -139,7 +137,7 @@ class ActiveFaults:
             record.applied = applied_text(fault, [record.targets], fault.params)
         injected = ActiveFault(self._next_number(), fault.kind, record, nodes, handles, fault)
         injected.since = min(starts, default=self._topology.world.now())
-        injected.divide = divide if self.heals_by_node else None
+        injected.divide = divide
         injected.is_at_step = fault.trigger is not None
         _update_evidence(injected)
         return self._register(injected)

@@ -414,7 +414,7 @@ class FaultInjector:
         ending = [each for each in armed.all if nodes is None or {*nodes} & {*each.targets}]
         if ending and self._spawn is None:
             await armed.wait_for_steps(ending)
-        if nodes is not None and self._faults.heals_by_node:
+        if nodes is not None:
             await armed.settle()
             # Disarming would cancel the duration of a fault that stays on other nodes.
             ending = [each for each in ending if not each.has_fired or {*each.targets} <= {*nodes}]

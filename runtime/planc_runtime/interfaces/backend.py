@@ -30,7 +30,6 @@ from planc_runtime.interfaces.fault_rules import (
 )
 from planc_runtime.interfaces.node import Launch, Node
 from planc_vocabulary.run_budget import RunBudget
-from planc_vocabulary.simulator_versions import CURRENT
 
 if TYPE_CHECKING:
     from planc_runtime.interfaces.setups import SetupStep
@@ -69,8 +68,6 @@ class Settings:
     """A short path that the backend may link to the data directory, for programs that limit path
     lengths.
     """
-    simulator: int = CURRENT
-    """The version of the simulator's behaviour. Other backends ignore it."""
     budget: RunBudget = field(default_factory=RunBudget)
     """The limits of a simulated run. The scenario's timeout bounds a run in real time."""
     allow_hosts: tuple[str, ...] = ()

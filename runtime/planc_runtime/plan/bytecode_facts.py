@@ -237,21 +237,6 @@ def _functions(code: CodeType) -> Iterator[str]:
                 yield instruction.argval
 
 
-# --- the frozen load policy of simulators 1 to 7, whose histories depend on these exact sets ---
-
-
-def names_in(body: Callable[..., Any]) -> set[str]:
-    """Return the functions and attributes that a body and the faults of its plan refer to."""
-    codes = _codes(body.__code__, body.__globals__, set())
-    return {name for code in codes for name in code.co_names}
-
-
-def strings_in(body: Callable[..., Any]) -> set[str]:
-    """Return the string literals of a body and of the faults of its plan."""
-    codes = _codes(body.__code__, body.__globals__, set())
-    return {each for code in codes for each in code.co_consts if isinstance(each, str)}
-
-
 def _codes(code: CodeType, names: dict[str, Any], seen: set[CodeType]) -> Iterator[CodeType]:
     """Yield a function's code object, its nested ones, and those of the named faults it uses."""
     if code in seen:

@@ -20,7 +20,7 @@ from planc_runtime.plan.value_range_checks import GrowthCheck
 from planc_runtime.plan.written_cells import WrittenValue
 
 CHOICES: ContextVar[dict[Expr, Any] | None] = ContextVar("planc_choices", default=None)
-"""The value of each `Choice` in the running scenario. Earlier simulators keep none."""
+"""The value of each `Choice` in the running scenario. It is None outside a scenario."""
 _IS_IN_STATEMENT = ContextVar("planc_is_in_statement", default=False)
 
 

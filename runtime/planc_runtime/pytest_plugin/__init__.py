@@ -90,7 +90,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     option("--planc-seed", type=int, default=None, metavar="N", help="the seed for every scenario")
     option(
         "--planc-simulator", type=int, choices=VERSIONS, default=None, metavar="N",
-        help="the version of the simulator",
+        help="the simulator version that the seed was found with",
     )  # fmt: skip
     option(
         "--planc-reports",

@@ -302,7 +302,7 @@ class ScenarioSummary(Record):
     repeat: int = 0
     """The number of this repetition, from 0."""
     run: Run | None = None
-    """The run whose files are in this folder. It is None without a load, and before simulator 8."""
+    """The run whose files are in this folder. It is None without a load."""
     other_run: OtherRun | None = None
     verdict: ScenarioVerdict = ScenarioVerdict.INTERRUPTED
     because: str = ""
@@ -364,8 +364,6 @@ class ScenarioSummary(Record):
     """The remarks of the type `Routine`, which JSON cannot tell from other strings."""
     old_programs: list[str] = Field(default_factory=list)
     """The remarks on programs that are older than their source."""
-    seed_notice: str = ""
-    """The remark on a `seed` that has selected the first simulator, because none was named."""
     statements: list[StatementSummary] = Field(default_factory=list)
     """All statements of the scenario's body, in the plan's order."""
     parts: list[PartSummary] = Field(default_factory=list)

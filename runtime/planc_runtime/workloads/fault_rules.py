@@ -92,15 +92,14 @@ class SparedCounters(Rule):
     An unknown outcome would excuse a restart that applies the last acknowledged change twice.
     """
 
-    def __init__(self, spec: LoadSpec, faults: FaultReader, *, in_turn: bool = False) -> None:
-        """With `in_turn`, the last changes that should end differ in their keys, as one may not."""
-        self._faults, self._in_turn, self._first = faults, in_turn, f"{spec.key_prefix}-0"
-        others = range(1, spec.keys.count if in_turn else 2)
-        self._others = cycle(f"{spec.key_prefix}-{n}" for n in others)
+    def __init__(self, spec: LoadSpec, faults: FaultReader) -> None:
+        self._faults, self._first = faults, f"{spec.key_prefix}-0"
+        # The last changes that should end differ in their keys, because one of them may not.
+        self._others = cycle(f"{spec.key_prefix}-{n}" for n in range(1, spec.keys.count))
 
     def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
-        is_spared = op[0].meaning.verb in COUNTS and (self._in_turn or key_of(op) == self._first)
-        return with_key(op, next(self._others)) if is_spared and self._faults().is_imminent else op
+        is_spared = op[0].meaning.verb in COUNTS and self._faults().is_imminent
+        return with_key(op, next(self._others)) if is_spared else op
 
     def adjust_volley(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         return with_key(op, self._first) if op[0].meaning.verb in COUNTS else op
@@ -128,10 +127,11 @@ class LateWrites(Rule):
     """Reads and overwrites the key of a write that is late or unknown, and then leaves it alone.
 
     A service that repeats a write after a lost response then restores a value that was replaced.
+    The rule waits for the read before it overwrites, since the operations of a clump overlap.
     """
 
-    def __init__(self, clock: Callable[[], float], *, reads_again: bool) -> None:
-        self._clock, self._reads_again = clock, reads_again
+    def __init__(self, clock: Callable[[], float]) -> None:
+        self._clock = clock
         self._last_read_at = inf
         self._durations: deque[float] = deque(maxlen=9)
         self._in_flight: dict[int, tuple[float, Hashable]] = {}
@@ -140,8 +140,18 @@ class LateWrites(Rule):
         self._until = -inf
         self._verbs: list[str] = []
         """The verbs of the next operations that go to the key, last first."""
+        self._reader: int | None = None
+        """The process whose read the next write waits for."""
 
     def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        if self._reader is not None:
+            return self.adjust_rival(op, process)
+        op = self._to_watched_key(op, process)
+        if self._verbs == ["write"] and key_of(op) == self._key:
+            self._reader = process
+        return op
+
+    def _to_watched_key(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         if self._in_flight and self._durations:
             began, key = next(iter(self._in_flight.values()))
             if self._clock() - began > _LATE * median(self._durations):
@@ -156,7 +166,7 @@ class LateWrites(Rule):
     def _watch(self, key: Hashable) -> None:
         if self._clock() >= self._until:
             self._key, self._verbs, self._until = key, ["write", "read"], self._clock() + _RETRY
-            self._last_read_at = self._until - _LAST_READ if self._reads_again else inf
+            self._last_read_at = self._until - _LAST_READ
 
     def adjust_rival(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         if op[0].meaning.verb != "write":
@@ -170,31 +180,6 @@ class LateWrites(Rule):
 
     def replaced(self, process: int, successor: int) -> None:
         self._in_flight.pop(process, None)
-
-    def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
-        if (write := self._in_flight.pop(process, None)) is None:
-            return
-        if reply.succeeded:
-            self._durations.append(self._clock() - write[0])
-        elif reply.outcome is Outcome.UNKNOWN:
-            self._watch(write[1])
-
-
-class LateWritesInClumps(LateWrites):
-    """Waits for the read before it overwrites, since the operations of a clump overlap."""
-
-    _reader: int | None = None
-
-    def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
-        if self._reader is not None:
-            return self.adjust_rival(op, process)
-        op = super().adjust(op, process)
-        if self._verbs == ["write"] and key_of(op) == self._key:
-            self._reader = process
-        return op
-
-    def replaced(self, process: int, successor: int) -> None:
-        super().replaced(process, successor)
         self._reader = None if process == self._reader else self._reader
 
     def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
@@ -202,7 +187,12 @@ class LateWritesInClumps(LateWrites):
         if process in self._in_flight and is_watched and not self._verbs:
             self._verbs = ["read"]
         self._reader = None if process == self._reader else self._reader
-        super().ended(op, process, reply)
+        if (write := self._in_flight.pop(process, None)) is None:
+            return
+        if reply.succeeded:
+            self._durations.append(self._clock() - write[0])
+        elif reply.outcome is Outcome.UNKNOWN:
+            self._watch(write[1])
 
 
 def _with_amount(op: GeneratedOperation, chosen: Callable[[int], int]) -> GeneratedOperation:

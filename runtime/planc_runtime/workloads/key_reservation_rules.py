@@ -87,7 +87,7 @@ class _Sampler:
         if self._working:
             return False
         ordinary_works, self._ordinary_works = self._ordinary_works, False
-        if self._reservation.compares_by_node and not self._node_accepts.get(reply.node, True):
+        if not self._node_accepts.get(reply.node, True):
             return False  # A follower that refuses every write says nothing about the key.
         self._attempts -= ordinary_works
         status = str(reply.fields.get("status"))

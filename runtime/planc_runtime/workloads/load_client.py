@@ -205,12 +205,13 @@ class Client:
         self.on_data = self._response_handler()
         """Part of the caller interface that the fast path requires."""
 
-    def wake(self, pause: float = 0.0) -> asyncio.Handle:
+    def wake(self, pause: float = 0.0) -> None:
         """Invoke the scheduler after a pause in seconds, in the context of this client's host."""
         loop = asyncio.get_running_loop()
         if pause > 0:
-            return loop.call_later(pause, self._run_scheduler, context=self._host)
-        return loop.call_soon(self._run_scheduler, context=self._host)
+            loop.call_later(pause, self._run_scheduler, context=self._host)
+        else:
+            loop.call_soon(self._run_scheduler, context=self._host)
 
     def wake_now(self) -> None:
         """Invoke the scheduler immediately, in the context of this client's host."""

@@ -185,13 +185,10 @@ class OperationGenerator:
 
     def _substitute(self, verb: str, key: Any, process: int) -> GeneratedOperation:
         kind = self._by_verb[verb]
-        if not self._exchange(self._offered[0], kind):
+        if not self._mix.exchange(self._offered[0], kind, urgent=True):
             return self._offered
         op = kind, kind.arguments(process)
         return op if key is None else with_key(op, key)
-
-    def _exchange(self, kind: OperationKind, wanted: OperationKind) -> bool:
-        return self._mix.exchange(kind, wanted, urgent=True)
 
     def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
         """Record the response to the operation that `next` returned for a process."""

@@ -126,8 +126,6 @@ class Reservation:
     """The load enters its reserved keys here if the store accepts only the declared ones."""
     deletes: bool = False
     """True if every second reserved key is deleted again, so that its return would show."""
-    compares_by_node: bool = True
-    """False if every refusal counts against the reserved keys, as the histories of seeds need."""
 
 
 Grants = dict[Hashable, deque[Any]]

@@ -28,14 +28,7 @@ class UnreadChanges(Rule):
     held key goes to another key during a fault, and becomes a read after it.
     """
 
-    def __init__(
-        self, faults: FaultReader, substitute: Substitute | None, *, keeps_unread: bool = False
-    ) -> None:
-        """Without `substitute`, no change becomes a read.
-
-        With `keeps_unread`, a key that no node has answered for stays held when the fault ends.
-        """
-        self._keeps_unread = keeps_unread
+    def __init__(self, faults: FaultReader, substitute: Substitute) -> None:
         self._faults, self._substitute, self._seen = faults, substitute, faults()
         self._changed: dict[Hashable, None] = {}
         """The keys that changed last, oldest first."""
@@ -61,7 +54,7 @@ class UnreadChanges(Rule):
     def adjust_rival(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         self._follow_faults()
         is_held = stores(op) and key_of(op) in self._held
-        if is_held and self._substitute is not None and not self._seen.is_active:
+        if is_held and not self._seen.is_active:
             op = self._substitute("read", key_of(op), process)
         if _reads_key(op):
             self._readers.add(process)
@@ -87,8 +80,8 @@ class UnreadChanges(Rule):
         has_ended = state.ended > self._seen.ended
         if (has_ended or state.begun > self._seen.begun) and self._changed:
             self._open_key, *held = sorted(self._changed, key=lambda key: key in self._held)
-            if self._keeps_unread:
-                held += [k for k, nodes in self._held.items() if not nodes and k != self._open_key]
+            # A key that no node has answered for stays held when the fault ends.
+            held += [k for k, nodes in self._held.items() if not nodes and k != self._open_key]
             self._held = {key: [] for key in reversed(held[-2 * _MOST_HELD :])}
             self._asks_all = has_ended
             self._readers.clear()

@@ -10,8 +10,6 @@ from .outcomes import ROUNDING, Contradiction
 
 _CHECKS = ("expect", "eventually", "stays")
 _CLOCK_SHIFTS = ("skew", "jump")
-_RECORDS_PROBES = 12
-"""The first simulator whose history has the probes that show a late recovery."""
 _LASTING = 20
 """The number of errors at the end of a history that show that an operation has not recovered."""
 _RECOVERY_EXEMPTIONS = (
@@ -136,7 +134,7 @@ def flows_kept_their_promises(record):
 
 
 def operations_recovered(record):
-    if not record.faults or (record.summary["simulator"] or inf) < _RECORDS_PROBES:
+    if not record.faults:
         return
     first, healed = min(e.start for e in record.faults), max(e.end for e in record.faults)
     by_name = defaultdict(list)

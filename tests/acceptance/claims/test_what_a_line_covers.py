@@ -170,11 +170,6 @@ def test_a_pass_names_the_node_that_it_leaves_out(project: Path) -> None:
     assert "status(nodes(c)) lacks n2, which is down" in summary.expectations[0].measured
 
 
-def test_an_earlier_simulator_ends_its_waits_as_before(project: Path) -> None:
-    bodies = (f"simulator 10; {e}; eventually within 1s {ALL}" for e in (SICKEN, "crash n2"))
-    assert [each.verdict.value for each in ran(project, plan_of(*bodies))] == ["passed"] * 2
-
-
 @pytest.mark.parametrize("body", WARNS)
 def test_check_warns_only_where_a_node_is_down(
     project: Path, body: str, capsys: pytest.CaptureFixture[str]

@@ -79,7 +79,6 @@ scenario "head" {
     ("flags", "outcome"),
     [
         pytest.param("--on sim", "3 passed", marks=pytest.mark.process),
-        pytest.param("--on sim --seed 0 --simulator 11", "3 failed", marks=pytest.mark.process),
         pytest.param("--on local", "3 passed", marks=pytest.mark.system),
     ],
 )

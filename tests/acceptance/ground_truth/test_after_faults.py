@@ -205,7 +205,7 @@ def test_a_session_outlives_an_unknown_outcome(tmp_path, prop, client, load, def
 def test_a_sticky_client_has_a_session_on_each_node(tmp_path):
     """The nodes share nothing, like replicas that lag."""
     body = f"{SHORT_CRASH}\n expect history is read-your-writes"
-    template = plan("crashing", REGISTER, BUSY, f"simulator 7\n {body}", nodes=2)
+    template = plan("crashing", REGISTER, BUSY, body, nodes=2)
     check(tmp_path, template, "healthy", "passed")
     check(tmp_path, template, "forgets", "failed")
 

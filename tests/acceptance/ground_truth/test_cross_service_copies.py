@@ -48,7 +48,7 @@ NODES = {
     "another node stays down": ("stale", "crash n2", "failed", "on n3, "),
     "a node that has returned": ("stale", "crash n3\nstart n3", "failed", "on n3, "),
     "a node that stays isolated": ("stale", "isolate n3", "passed", "a fault was active"),
-    "an earlier simulator": ("stale", "seed 0", "passed", ""),
+    "a fixed seed": ("stale", "seed 0", "failed", "on n3, "),
 }
 
 

@@ -91,15 +91,6 @@ def test_linearizable_reads_back_what_a_restart_could_have_lost(project):
     assert results(project, template, "loses_data", "history is linearizable") == ["failed"]
 
 
-def test_a_pinned_seed_keeps_its_operations_and_reports_the_lost_evidence(project):
-    template = plan(
-        "register", REGISTER, LOAD + "mix write 100%\n keys 1 uniform", f"seed 0\n{CRASH}"
-    )
-    (verdict,) = run(project, template, "loses_data", DURABLE).expectations
-    assert verdict.result.value == "inconclusive"
-    assert "`simulator 12`" in verdict.measured
-
-
 def calls(*lines):
     restart = "restart n1\n wait until ready(n1) within 5s\n wait 100ms"
     body = "\n".join(restart if line == "restart" else f"call api.{line}" for line in lines)
@@ -137,8 +128,8 @@ def test_a_store_with_fixed_keys_is_not_blamed_for_reserved_ones(project, behavi
 
 
 def test_reserving_keys_does_not_change_the_other_operations_of_a_seed(project):
-    # The two expectations get different bursts, which the second simulator does not send.
-    template = plan("register", REGISTER, LOAD, f"simulator 2\n{CRASH}")
+    # The two expectations would get different stress runs.
+    template = plan("register", REGISTER, LOAD, f"stress off\n{CRASH}")
 
     def sent(expectation):
         run(project, template, "healthy", expectation)

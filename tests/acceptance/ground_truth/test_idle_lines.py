@@ -117,11 +117,10 @@ def test_another_partition_still_stops_the_request(tmp_path):
 @pytest.mark.parametrize(
     ("fault", "client"),
     [
-        (f"simulator 11\n {LOST}", CLIENT),
         ("drop 100% on links n1 -> clients", CLIENT),
         (LOST, f'{CLIENT}\n auth call account.login()\n header Authorization "{{token}}"'),
     ],
-    ids=["earlier simulator", "drop", "login"],
+    ids=["drop", "login"],
 )
 def test_a_fault_that_lost_no_answer_had_no_effect(tmp_path, fault, client):
     account = 'client account over http on port http { login() POST "/login" returns json.value }'

@@ -33,7 +33,6 @@ def test_a_good_read_after_a_bad_one_needs_a_series(tmp_path, writes):
 
     assert (lost[0], lagging[0]) == ("failed", "passed")
     assert "caught up after 0." in lagging[1]
-    assert run(tmp_path, f"simulator 9\n {body}", FOREVER)[0] == "passed"
 
 
 @pytest.mark.parametrize(
@@ -52,7 +51,6 @@ def test_a_condition_that_turns_false_must_become_true_again(tmp_path, body):
     assert broken[0] == "failed"
     assert "true at first" in broken[1]
     assert [run(tmp_path, body, lasts)[0] for lasts in (BRIEFLY, "0")] == ["passed", "passed"]
-    assert run(tmp_path, f"simulator 9\n {body}", FOREVER)[0] == "passed"
 
 
 @pytest.mark.parametrize(

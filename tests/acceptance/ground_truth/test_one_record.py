@@ -142,12 +142,6 @@ def test_the_probes_of_a_recovery_count(tmp_path, check, client):
     assert results(tmp_path, "slow", OUTAGE, check, client=client)[0] == "passed"
 
 
-def test_an_earlier_simulator_records_no_probe(tmp_path):
-    results(tmp_path, "slow", "simulator 11", OUTAGE, LINEARIZABLE, DURABLE)
-
-    assert not any("probe_of" in row.get("extra", ()) for row in stored(tmp_path)[1])
-
-
 @pytest.mark.parametrize("check", [LINEARIZABLE, DURABLE])
 @pytest.mark.parametrize(
     "parts",

@@ -117,9 +117,3 @@ def test_a_node_that_was_already_down_is_no_missed_fault(tmp_path, nodes):
 
     assert summary.verdict.value == "passed", summary.because
     assert {each.hold.value for each in summary.faults} == {"installed"}
-
-
-def test_an_earlier_simulator_keeps_its_run(tmp_path):
-    summary = run(tmp_path, "simulator 7", "crash all of store", "start n1", "expect n3.running")
-
-    assert summary.verdict.value == "passed", summary.because

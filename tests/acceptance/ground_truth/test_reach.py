@@ -97,7 +97,7 @@ def test_clumps_also_spread_over_keys_and_over_time(tmp_path, defect, mix):
 @pytest.mark.parametrize("seed", range(3))
 def test_state_that_writes_share_is_found(tmp_path, seed):
     load = "clients 6\n rate 40/s\n mix load 60%, store 40%\n keys 10 uniform"
-    body = f"seed {seed}\n simulator 4\n run traffic for 3s\n expect history is linearizable"
+    body = f"seed {seed}\n run traffic for 3s\n expect history is linearizable"
 
     assert run(tmp_path, "healthy", load, body).verdict == "passed"
     assert run(tmp_path, "mixes_bodies", load, body).verdict == "failed"
@@ -111,16 +111,14 @@ def test_state_that_writes_share_is_found(tmp_path, seed):
         "repeat every 1010ms { crash n1 for 200ms }",
     ],
 )
-@pytest.mark.parametrize(("simulator", "verdict"), [(3, "passed"), (4, "failed"), (8, "failed")])
-def test_a_scheduled_crash_interrupts_operations(tmp_path, faults, simulator, verdict):
-    body = f"""simulator {simulator}
-  run traffic for 3s {{ {faults} }}
+def test_a_scheduled_crash_interrupts_operations(tmp_path, faults):
+    body = f"""run traffic for 3s {{ {faults} }}
   wait until ready(n1) within 2s
   expect call api.unfinished() has value == 0"""
 
     summary = run(tmp_path, "repairs_nothing", "clients 4\n rate 20/s\n mix move 100%", body)
 
-    assert summary.verdict == verdict, summary.because
+    assert summary.verdict == "failed", summary.because
 
 
 def test_a_pass_counts_the_interrupted_operations(tmp_path):
@@ -209,9 +207,7 @@ def test_without_an_overlap_a_pass_is_inconclusive(tmp_path):
     assert "no two conflicting operations of traffic overlapped" in summary.because
 
 
-@pytest.mark.parametrize(
-    ("load", "settings"), [("clients 1", ""), ("clients 8", "seed 5\n simulator 2\n")]
-)
+@pytest.mark.parametrize(("load", "settings"), [("clients 1", ""), ("clients 8", "stress off\n")])
 def test_power_admits_that_a_serial_load_finds_no_race(tmp_path, load, settings):
     load = f"{load}\n rate 50/s\n mix read 50%, increment 50%"
     text = plan("contended", CLIENT, load, settings + TOTAL)

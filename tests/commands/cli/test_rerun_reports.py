@@ -129,7 +129,7 @@ def test_a_gate_of_a_profile_that_failed_alone_is_evaluated_again(project, planc
 
 
 def test_the_seed_of_a_failure_does_not_replace_that_of_another_scenario(project, planc):
-    plan = PLAN.replace('"wrong" {', '"wrong" {\n  seed 42\n  simulator 11')
+    plan = PLAN.replace('"wrong" {', '"wrong" {\n  seed 42')
     Path("plans/weather.plan").write_text(plan.replace("env.MOOD ==", 'lower("a") =='))
     planc("run", "-x", "-n", "1")
     assert "--seed 42" in planc("run", "--lf").out

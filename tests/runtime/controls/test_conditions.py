@@ -18,8 +18,6 @@ COUNTER = """increment(k, n) POST "/add/{k}" json { value: n }
   read(k) GET "/sum/{k}" returns json.value"""
 CONDITIONAL = [label_of(name, when) for when, each in CONDITIONS.items() for name in each.controls]
 TOTAL = "run traffic for 2s\n expect history is counter-total"
-# The load of the first simulator sends its requests one at a time, and never returns to a node.
-EARLIER = "seed 1\n"
 
 
 def conditional(folder, template, only=CONDITIONAL):
@@ -43,7 +41,7 @@ def test_a_load_that_overlaps_detects_a_race(tmp_path):
 
 
 def test_a_serial_load_of_several_clients_is_a_finding(tmp_path):
-    template = plan("collection", COUNTER, "clients 8\n rate 50/s", EARLIER + TOTAL)
+    template = plan("collection", COUNTER, "clients 8\n rate 50/s", "stress off\n" + TOTAL)
 
     (finding,), results = conditional(tmp_path, template)
 
@@ -73,12 +71,9 @@ def test_a_scenario_with_everything_needs_five_more_runs(tmp_path):
     }
 
 
-@pytest.mark.parametrize(
-    ("pinned", "limit", "result"),
-    [("", "90%", "detected"), ("", "40%", "survived"), (EARLIER, "90%", "not provoked")],
-)
-def test_errors_of_a_restarted_node_need_clients_that_return(tmp_path, pinned, limit, result):
-    body = f"""{pinned}run traffic for 4s {{ at 1s crash n1 for 300ms }}
+@pytest.mark.parametrize(("limit", "result"), [("90%", "detected"), ("40%", "survived")])
+def test_errors_of_a_restarted_node_need_clients_that_return(tmp_path, limit, result):
+    body = f"""run traffic for 4s {{ at 1s crash n1 for 300ms }}
       expect availability after heal >= {limit}"""
     template = plan("register", REGISTER, "clients 6\n rate 60/s", body, nodes=3)
 

@@ -27,7 +27,6 @@ STORE = (
         ('eventually within 2s call kv.read("500")', "failed"),
         ('eventually within 2s call kv.write("500", 1) on n1', "failed"),
         ('eventually within 2s call kv.write("500", 1) on all of c', "failed"),
-        ('simulator 9; eventually within 2s call kv.write("500", 1)', "failed"),
     ],
 )
 def test_only_a_refusal_leads_to_the_next_node(project, body, verdict):

@@ -60,7 +60,6 @@ def show(tmp_path, capsys):
         ("exempts allowed exit: `fill disk", "fill disk of n1 for 1s", "pause n1 for 1s"),
         ("exempts known bug: .*#7", 'expect n1.running xfail "#7"', "expect n1.running"),
         ("exempts idle faults", f'allow idle-faults "rare"\n{LOAD}', LOAD),
-        ("exempts no stress: on `sim`, simulator 1", f"seed 3\n{LOAD}", LOAD),
         ("exempts skipped backend", f"only on local\n{CALM}", CALM),
     ],
 )

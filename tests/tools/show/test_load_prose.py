@@ -41,7 +41,6 @@ scenario "another" { wait 1s }
         ("rate 1/s", "repeat 2 times { run load for 5s }", "each time that its block runs: 5 op"),
         ("", "run load for 5s", "A *stress run*"),
         ("", "stress off\nrun load for 5s", "Runs:\n\n- A *declared run*"),
-        ("", "seed 3\nrun load for 5s", "simulator 1 makes a single run"),
     ],
 )
 def test_the_load_of_one_scenario(

@@ -29,29 +29,23 @@ def compile_plans(
     result = project.generate(paths)
     if not result.has_errors:
         write_modules(result)
-    # Only the run knows its backend and seed, so it makes that remark itself.
-    show_diagnostics(result, output_format, omitted=("seed-without-simulator",))
+    show_diagnostics(result, output_format)
     if result.has_errors:
         on_errors(result)
         return None
     return compiled_plans(result)
 
 
-def show_diagnostics(
-    result: Result, output_format: str, verb: str = "check", omitted: Sequence[str] = ()
-) -> None:
-    """Print the diagnostics, except those whose codes have the `omitted` names."""
+def show_diagnostics(result: Result, output_format: str, verb: str = "check") -> None:
     from planc.cli.arguments import DOCUMENT_FORMATS
 
     if result.clean and output_format not in DOCUMENT_FORMATS:
         return
     from planc.diagnostics import Diagnostics
     from planc.diagnostics.render import render
-    from planc.pipeline.project_diagnostics import code_of
     from planc.source import load
 
-    codes = set(map(code_of, omitted))
-    diagnostics = Diagnostics(each for each in result.diagnostics if each.code not in codes)
+    diagnostics = Diagnostics(result.diagnostics)
     if not diagnostics and output_format not in DOCUMENT_FORMATS:
         return
     paths = {span.path for each in diagnostics for span in _spans(each)}

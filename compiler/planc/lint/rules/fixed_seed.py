@@ -1,9 +1,8 @@
 """Lint rule for seeds that are fixed in the plan.
 
-A fixed seed ties a scenario to one schedule. Without a `simulator` line, it also selects simulator
-1, whose load finds fewer bugs. Choose seeds on the command line instead: `planc run --repeat N`
-tries several, and `planc run --seed N` replays a failure. If the seed makes the scenario a
-regression test for a known bug, write `allow fixed-seed "..."`.
+A fixed seed ties a scenario to one schedule. Choose seeds on the command line instead:
+`planc run --repeat N` tries several, and `planc run --seed N` replays a failure. If the seed makes
+the scenario a regression test for a known bug, write `allow fixed-seed "..."`.
 """
 
 from __future__ import annotations
@@ -13,7 +12,6 @@ from collections.abc import Iterable, Iterator
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import File
 from planc.syntax import nodes as n
-from planc_vocabulary.simulator_versions import CURRENT, FIRST
 
 
 @rule(
@@ -42,12 +40,11 @@ def check(file: File) -> Iterator[Finding]:
     header = file.tree.header.body if file.tree.header else ()
     scenarios = [node.body for node in file.tree.declarations if isinstance(node, n.Scenario)]
     for owner, body in [("plan", header), *(("scenario", each) for each in scenarios)]:
-        help = "remove it, and replay a run with `planc run --seed N`"
-        if not _settings([*header, *body], "simulator"):
-            help += f"; without `simulator {CURRENT}`, a seed selects the weaker simulator {FIRST}"
         for line in _settings(body, "seed"):
             yield Finding(
-                line.span, f"the seed of the {owner} is fixed, so every run is the same", help=help
+                line.span,
+                f"the seed of the {owner} is fixed, so every run is the same",
+                help="remove it, and replay a run with `planc run --seed N`",
             )
 
 

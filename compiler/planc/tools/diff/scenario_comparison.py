@@ -25,7 +25,6 @@ from planc.tools.diff.measured_runs import compare_measured_runs
 from planc.tools.diff.tag_comparison import compare_tags, report_names
 from planc.vocabulary import BACKENDS
 from planc.vocabulary.keywords import SEVERITIES
-from planc_vocabulary.simulator_versions import version_for
 
 TIMEOUT = 600.0
 """The default timeout of a scenario, in seconds."""
@@ -109,12 +108,10 @@ def compare_simulators(
     new: m.Scenario | m.Plan,
     items: tuple[m.Item | None, m.Item | None],
 ) -> None:
-    """Compare simulator versions. An older one models less of Linux, so it finds fewer bugs."""
+    """Compare the versions that the seeds come from, which decide how many seeds are tried."""
     if old.simulator != new.simulator:
-        a, b = (version_for(each.simulator, pinned=each.seed is not None) for each in (old, new))
-        verdict = DIFFERENT if a == b else by_size(a, b, STRONGER)
         texts = [str(each.simulator or "the default") for each in (old, new)]
-        differ.add(verdict, "seed", "the simulator version", *items, texts=(texts[0], texts[1]))
+        differ.add(DIFFERENT, "seed", "the simulator version", *items, texts=(texts[0], texts[1]))
 
 
 def compare_stress(

@@ -72,8 +72,8 @@ IDLE_FAULTS = Term(
 SESSION_EXPIRY = Term(excuses.SESSION_EXPIRY.name, excuses.SESSION_EXPIRY.rule, "excuses.md")
 LESS_STRESS = Term(
     "no stress",
-    "`stress off` removes the stress run, and so does a seed of an early simulator. On a system "
-    "that planc has not started, that run needs `stress on`.",
+    "`stress off` removes the stress run. On a system that planc has not started, that run needs "
+    "`stress on`.",
     "passes.md#the-stress-run",
 )
 SKIPPED_BACKEND = Term(

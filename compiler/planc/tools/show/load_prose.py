@@ -16,7 +16,6 @@ from planc_vocabulary.measures import ERROR_MEASURES, METRIC
 from planc_vocabulary.phrases import join_words, plural
 from planc_vocabulary.scenario_facts import Facts
 from planc_vocabulary.scenario_runs import Run, runs_for
-from planc_vocabulary.simulator_versions import SEEKS_CONDITIONS, STRESS_RUNS, version_for
 
 RUNS = {
     Run.DECLARED: "sends the load as written, and judges everything",
@@ -106,11 +105,6 @@ def stress_limits(plan: m.Plan, scenario: m.Scenario, runs: tuple[Run, ...]) -> 
         yield "`stress off`: no race is provoked."
     elif stress is None and Run.STRESS in runs:
         yield "On `external` and on adopted releases, only `stress on` allows the stress run."
-    is_pinned = scenario.seed is not None or plan.seed is not None
-    version = version_for(scenario.simulator or plan.simulator, pinned=is_pinned)
-    if version < STRESS_RUNS:
-        steered = ", whose load may differ from the declared one" * (version >= SEEKS_CONDITIONS)
-        yield f"On `sim`, simulator {version} makes a single run instead{steered}."
 
 
 def setup_of(plan: m.Plan, scenario: m.Scenario, facts: Facts) -> Setup:

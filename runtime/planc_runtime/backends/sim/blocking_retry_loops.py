@@ -41,8 +41,6 @@ def sleep(process: Process, seconds: float) -> None:
 
 def denied(process: Process) -> None:
     """Advance time for a node that repeats a failing call without sleeping."""
-    if not process.loop.behaviour.blocking_retries:
-        return
     at, count = process.spins
     count = count + 1 if at == process.now() else 1
     if count > BUSY_RETRY_CALLS:
@@ -73,7 +71,7 @@ def _blocks_event_loop(process: Process) -> bool:
     instead.
     """
     loop = process.loop
-    if not (process.is_node and loop.behaviour.blocking_retries and loop.active is process):
+    if not (process.is_node and loop.active is process):
         return False
     return not process.has_threads or process.threads.running is None
 

@@ -19,7 +19,6 @@ from planc_runtime.backends.sim.network import Network
 from planc_runtime.backends.sim.node import SimNode
 from planc_runtime.backends.sim.node_process_lifecycle import Incarnation
 from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.version_feature_flags import Behaviour
 from planc_runtime.errors import NotSupported, PlancError
 from planc_runtime.interfaces.backend import Settings, UserCodeLimit
 from planc_runtime.interfaces.node import Launch, Placement
@@ -40,7 +39,6 @@ class SimWorld(FaultMixin, WatchedWorld):
     def __init__(self, settings: Settings, loop: SimLoop) -> None:
         self.settings = settings
         self.loop = loop
-        loop.behaviour = Behaviour.of(settings.simulator)
         loop.set_budget(settings.budget)
         self.seed = f"{settings.seed}"
         self.network = loop.network = Network(loop, self.seed)

@@ -39,7 +39,6 @@ from planc_vocabulary.run_budget import RunBudget
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.network import Network
     from planc_runtime.backends.sim.user_code_timer import UserCodeTimer
-    from planc_runtime.backends.sim.version_feature_flags import Behaviour
 
 _NEVER_RETRIEVED = " exception was never retrieved"
 """The suffix of asyncio's message for a failed task that is garbage collected."""
@@ -62,7 +61,6 @@ class SimLoop(
     kernel: Process
     controller: Process
     network: Network
-    behaviour: Behaviour
     user_code_timer: UserCodeTimer | None = None
 
     def __init__(self) -> None:

@@ -194,7 +194,7 @@ class FaultMixin:
                 f"{node} is running; only a node that is down can lose its unsynced writes"
             )
         lost = target.host.disk.lose_unsynced(pattern, chosen)
-        if target.host.disk.unmodelled and self.loop.behaviour.strict_files:
+        if target.host.disk.unmodelled:
             reasons = "; ".join(target.host.disk.unmodelled[:_MAX_SHOWN])
             refusal = NotSupported(
                 "sim",

@@ -95,7 +95,7 @@ class Descriptor:
             self.disk.sync_file(self.file, self.number)
 
     def _drop_dirty_pages(self) -> None:
-        if self.file is not None and self.process.loop.behaviour.strict_files:
+        if self.file is not None:
             with self.disk.rereading():
                 self.file.fail_sync(self.number, self.size())
 
@@ -116,7 +116,7 @@ class Descriptor:
         size = self.size()
         if offset is None:
             offset = real.lseek(self.number, 0, os.SEEK_CUR)
-        if self.appends and self.process.loop.behaviour.strict_files:
+        if self.appends:
             offset = size
         if is_divisible and (part := self.disk.shorten(offset, offset + length, size)):
             return part
@@ -144,14 +144,7 @@ class Descriptor:
             file.wrote(offset, memoryview(data).tobytes()[:count])
         file.modified = self.process.wall_now()
         if self.syncs:
-            self.sync_write()
-
-    def sync_write(self) -> None:
-        """Complete a synchronous write."""
-        if self.process.loop.behaviour.strict_files:
             self.sync()
-        elif self.file is not None:
-            self.disk.sync_file(self.file, self.number)
 
     def truncated(self) -> None:
         """Record a size change. A hole needs no disk space."""

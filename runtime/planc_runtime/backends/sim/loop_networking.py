@@ -21,7 +21,6 @@ from planc_runtime.backends.sim.readiness import HELP
 from planc_runtime.backends.sim.socket_table import SocketTable
 from planc_runtime.backends.sim.sockets import (
     FIRST_DESCRIPTOR,
-    MAX_BACKLOG,
     Bindings,
     Listener,
     bind_error,
@@ -38,12 +37,10 @@ if TYPE_CHECKING:
     from planc_runtime.backends.sim.event_loop import SimLoop
     from planc_runtime.backends.sim.network import Network
     from planc_runtime.backends.sim.tcp_transport import StreamTransport
-    from planc_runtime.backends.sim.version_feature_flags import Behaviour
 
     class _Base(asyncio.BaseEventLoop):
         network: Network
         controller: Process
-        behaviour: Behaviour
         now: float
 else:
     _Base = object
@@ -59,8 +56,6 @@ class NetworkingMixin(_Base):
         self.sockets = SocketTable()
         self.socket_names: WeakKeyDictionary[Any, tuple[str, int]] = WeakKeyDictionary()
         """The addresses to which programs have bound their own TCP sockets."""
-        self.unbound_listeners: WeakKeyDictionary[Any, None] = WeakKeyDictionary()
-        """The listening sockets of version 1, which take their port when they are first used."""
 
     def process(self) -> Process:
         """Return the process whose code is running."""
@@ -144,9 +139,6 @@ class NetworkingMixin(_Base):
         for sock in [each for each in self._connected if each.fileno() == number]:
             transport = self._connected.pop(sock)
             self.sockets.add(sock, RawStream(transport.process, transport))
-        for sock in [each for each in self.unbound_listeners if each.fileno() == number]:
-            del self.unbound_listeners[sock]
-            self.bind_socket(sock, *self.socket_names.get(sock, ("", 0))).listen(MAX_BACKLOG)
         return self.sockets.at(number)
 
     def is_real_descriptor(self, number: int) -> bool:
@@ -295,8 +287,7 @@ class NetworkingMixin(_Base):
         transport = DatagramTransport(self.network, process, local, remote, copy_context())
         if not process.host.owns(local[0]):
             raise bind_error(errno.EADDRNOTAVAIL, *local)
-        if self.behaviour.socket_states:
-            transport.reuse = Reuse(port=bool(reuse_port)) if sock is None else reuse_of(sock)
+        transport.reuse = Reuse(port=bool(reuse_port)) if sock is None else reuse_of(sock)
         if not process.host.ports.bind("udp", local[1], transport, self.now):
             raise bind_error(errno.EADDRINUSE, *local)
         protocol = protocol_factory()

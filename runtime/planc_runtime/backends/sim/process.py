@@ -194,9 +194,8 @@ class Process:
         """Terminate immediately, dropping held callbacks and closing open resources."""
         self.dead = self.blocked = True
         self.held.clear()
-        if self.loop.behaviour.socket_states:
-            # The kernel closes its sockets now, not when a blocking call would have returned.
-            self.busy_until = 0.0
+        # The kernel closes its sockets now, not when a blocking call would have returned.
+        self.busy_until = 0.0
         for resource in list(self.resources):
             resource.release()
         self.resources.clear()

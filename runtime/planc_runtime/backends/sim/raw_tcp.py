@@ -117,7 +117,7 @@ class RawStream:
         transport = self._connection()
         inbox = transport._inbox
         if inbox and inbox[0]:
-            if transport._segmenter is None or self.is_blocking_client or peek:
+            if self.is_blocking_client or peek:
                 data = b""
                 while inbox and inbox[0] and len(data) < size:
                     data += inbox.popleft()

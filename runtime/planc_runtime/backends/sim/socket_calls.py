@@ -15,7 +15,7 @@ from planc_host.system_calls.error_texts import error_number
 from planc_runtime.backends.sim import dns
 from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.host import is_loopback
-from planc_runtime.backends.sim.ports import WILDCARDS, Reuse
+from planc_runtime.backends.sim.ports import WILDCARDS
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.raw_tcp import RawStream
 from planc_runtime.backends.sim.raw_udp import RawDatagrams
@@ -101,22 +101,15 @@ def bind(process: Process, sock: socket.socket, address: Any) -> None:
         raise os_error(errno.EINVAL)
     if sock.type == socket.SOCK_DGRAM:
         local = host if host in WILDCARDS else _resolve(process, sock, address)[0][0]
-        reuse = reuse_of(sock) if loop.behaviour.socket_states else Reuse(True, True)
-        loop.sockets.add(sock, RawDatagrams(process, local, port, reuse))
-    elif loop.behaviour.socket_states:
+        loop.sockets.add(sock, RawDatagrams(process, local, port, reuse_of(sock)))
+    else:
         listener = loop.bind_socket(sock, host, port)
         loop.socket_names[sock] = (host if host in WILDCARDS else listener.address, listener.port)
-    else:
-        loop.socket_names[sock] = (host, port or process.host.ports.ephemeral("tcp"))
 
 
 def listen(process: Process, sock: socket.socket, backlog: int = _BACKLOG) -> None:
     if sock.type != socket.SOCK_STREAM:
         raise os_error(errno.EOPNOTSUPP)
-    loop = process.loop
-    if not loop.behaviour.socket_states:
-        loop.unbound_listeners[sock] = None
-        return
     if _endpoint(process, sock) is None:
         bind(process, sock, ("", 0))
     if not isinstance(listener := _endpoint(process, sock), Listener):

@@ -182,13 +182,12 @@ class Listener:
         if not self.listening and not ports.is_free("tcp", self.port, self, loop.now):
             raise os_error(errno.EADDRINUSE)
         self.listening = True
-        if loop.behaviour.socket_states:
-            self.backlog = min(max(backlog, 0), MAX_BACKLOG)
+        self.backlog = min(max(backlog, 0), MAX_BACKLOG)
 
     @property
     def is_full(self) -> bool:
         """True if a new SYN is dropped. Linux queues one connection more than the backlog."""
-        return len(self.queue) > self.backlog and self.process.loop.behaviour.socket_states
+        return len(self.queue) > self.backlog
 
     def shutdown(self, *, reading: bool, writing: bool) -> None:
         if not self.listening:
@@ -199,10 +198,9 @@ class Listener:
 
     def _stop_listening(self) -> None:
         self.listening = False
-        if self.process.loop.behaviour.socket_states:
-            waiting, self.queue = self.queue, {}
-            for transport in waiting:
-                transport.abandon(reset=True)
+        waiting, self.queue = self.queue, {}
+        for transport in waiting:
+            transport.abandon(reset=True)
 
     def release(self) -> None:
         self._stop_listening()
@@ -231,10 +229,9 @@ class Bindings:
         port = port or host.ports.ephemeral("tcp")
         listener = Listener(process, address, port, process.context, SimSocket((address, port)))
         listener.sock.owner = listener
-        if process.loop.behaviour.socket_states:
-            listener.reuse = reuse
-            listener.sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, int(reuse.address))
-            listener.sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, int(reuse.port))
+        listener.reuse = reuse
+        listener.sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, int(reuse.address))
+        listener.sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, int(reuse.port))
         if not host.ports.bind("tcp", port, listener, process.loop.now):
             raise bind_error(errno.EADDRINUSE, address, port)
         process.adopt(listener)

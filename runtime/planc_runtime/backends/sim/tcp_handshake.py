@@ -81,7 +81,7 @@ class Handshake:
         flow = (network.seed, client.name, client.ports.next_ephemeral)
         listener = target.ports.find("tcp", self.address, self.port, flow)
         accepts = listener is not None and not forward.refuse
-        is_spared = accepts and reverse.lets_connect and self.loop.behaviour.loses_answers
+        is_spared = accepts and reverse.lets_connect
         reply_time = _arrival_time(reverse, self.loop.now, is_spared=is_spared)
         if reply_time is None:
             self.loop.kernel_at(max(retry, self.loop.now), self._send_syn, retry)
@@ -123,11 +123,8 @@ class Handshake:
         server = accepted(network, listener.process, reverse, forward, SimSocket(remote, local))
         near.peer, server.peer = server, near
         server.is_accepted = True
-        if self.loop.behaviour.socket_states:
-            server.sock.inherit(listener.sock)
-            server.port = target.ports.accept(
-                self.address, self.port, listener.reuse, self.loop.now
-            )
+        server.sock.inherit(listener.sock)
+        server.port = target.ports.accept(self.address, self.port, listener.reuse, self.loop.now)
         self.process.adopt(near)
         listener.process.adopt(server)
         return near, server

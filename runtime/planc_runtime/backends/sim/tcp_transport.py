@@ -91,12 +91,9 @@ class StreamTransport(_FlowControlMixin):
         self._error: OSError | None = None
         """The error that the next write fails with."""
         self._read_scheduled = False
-        behaviour = process.loop.behaviour
-        self._segmenter = Segmenter(incoming.boundaries) if behaviour.resegments else None
-        self._strict = behaviour.socket_states
+        self._segmenter = Segmenter(incoming.boundaries)
         sock.owner = self
-        if self._strict:
-            sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
 
     def attach(self, protocol: asyncio.BaseProtocol, context: Context, server: Any = None) -> None:
         """Attach a protocol and start reading. The caller must call `connection_made`."""
@@ -137,7 +134,7 @@ class StreamTransport(_FlowControlMixin):
 
     def _send(self, data: bytes, headers: int = _HEADERS) -> None:
         size = len(data)
-        if size > MSS and self.link.rate is not None and self._segmenter is not None:
+        if size > MSS and self.link.rate is not None:
             burst = burst_size(self.link.rate)
             if size > burst:
                 for start in range(0, size, burst):
@@ -186,12 +183,8 @@ class StreamTransport(_FlowControlMixin):
     def write_eof(self) -> None:
         if not (self._closing or self._eof_written):
             self._eof_written = True
-            if self._outbox:
-                return
-            if self._strict:
+            if not self._outbox:
                 self.shutdown(reading=False, writing=True)
-            else:
-                self._send_fin()
 
     def shutdown(self, *, reading: bool, writing: bool) -> None:
         """Implement shutdown(2) for the transport's socket."""
@@ -221,7 +214,7 @@ class StreamTransport(_FlowControlMixin):
         if not self._reading and not self._closing:
             self._reading = True
             # asyncio polls the socket again, so it sees EOF a second time.
-            repeat_eof, self._at_eof = self._at_eof and self._strict, False
+            repeat_eof, self._at_eof = self._at_eof, False
             if self._inbox or repeat_eof or self._was_reset or self._read_shut:
                 self.process.loop.call_soon(self._read, context=self.context)
 
@@ -239,14 +232,12 @@ class StreamTransport(_FlowControlMixin):
             self._fin_arrived = True
             self._enter_time_wait()
         if self._closing or self._was_reset or self.process.dead:
-            if data and not (self._strict and self._was_reset):
+            if data and not self._was_reset:
                 self._send_reset()
         elif self._read_shut and self._fin_sent and data:
             self._send_reset()
             self._read()
-        elif self._segmenter is not None and (
-            self._read_scheduled or (self.peer.in_flight > len(data) and self._more_is_due())
-        ):
+        elif self._read_scheduled or (self.peer.in_flight > len(data) and self._more_is_due()):
             self._inbox.append(data)
             if not self._read_scheduled:
                 self._read_scheduled = True
@@ -270,7 +261,7 @@ class StreamTransport(_FlowControlMixin):
         if self.watcher is not None:
             self.watcher()
         while self._reading and not (self._closing or self._at_eof or self._read_scheduled):
-            if inbox and inbox[0] and self._segmenter is not None:
+            if inbox and inbox[0]:
                 self._deliver(self._segmenter.take(inbox))
                 if inbox:
                     self._read_later()
@@ -278,7 +269,7 @@ class StreamTransport(_FlowControlMixin):
                 self._deliver(inbox.popleft())
             elif self._was_reset and not self._fin_arrived:
                 self._force_close(self._error)
-            elif self._read_shut or (self._strict and self._fin_arrived):
+            elif self._read_shut or self._fin_arrived:
                 self._deliver(b"")
             else:
                 break
@@ -364,9 +355,8 @@ class StreamTransport(_FlowControlMixin):
         unread = any(self._inbox) or self.peer.in_flight > 0
         self._closing = self._lost = True
         self._outbox.clear()
-        if self._strict:
-            self.gate = self.process.loop.kernel
-            self.context = self.gate.context
+        self.gate = self.process.loop.kernel
+        self.context = self.gate.context
         self._close_kernel(unread)
 
     def is_closing(self) -> bool:
@@ -377,9 +367,9 @@ class StreamTransport(_FlowControlMixin):
         return self._was_reset or (self._fin_sent and self._fin_arrived)
 
     def _close_kernel(self, unread: bool = False) -> None:
-        if self._strict and self._disconnected:
+        if self._disconnected:
             return
-        if unread or any(self._inbox) or (self._strict and self.sock.resets_on_close):
+        if unread or any(self._inbox) or self.sock.resets_on_close:
             self._send_reset()
         else:
             self._send_fin()
@@ -406,7 +396,7 @@ class StreamTransport(_FlowControlMixin):
         self.network.send_segment(self, self.peer.reset_arrived, (), _HEADERS)
 
     def _note_reset(self) -> None:
-        if self._strict and not self._was_reset:
+        if not self._was_reset:
             # Linux reports EPIPE where the peer had sent its FIN before.
             self._error = os_error(errno.EPIPE if self._fin_arrived else errno.ECONNRESET)
             self._was_reset = True
@@ -417,7 +407,7 @@ class StreamTransport(_FlowControlMixin):
         self._note_reset()
         if self._lost or self.process.dead:
             return
-        if self._strict and not self._outbox:
+        if not self._outbox:
             self._read()
             return
         self._closing = True

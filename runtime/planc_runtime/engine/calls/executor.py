@@ -45,7 +45,6 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.failed_steps import StepEnding
 from planc_runtime.engine.state.operation_log import OperationLog
-from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.history.operation import Operation
@@ -65,7 +64,6 @@ from planc_runtime.plan.url_encoding import as_url_template
 from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.rolled_back import FLUSH
-from planc_vocabulary.simulator_versions import CONFIRMS
 
 T = TypeVar("T")
 
@@ -168,7 +166,7 @@ class CallExecutor:
     ) -> Reply:
         """Call an operation and return its reply, whatever the outcome."""
         reply = await self._step(client, operation, await self._values(args), on, origin, location)
-        failover = FAILOVER.get() if is_at_least(CONFIRMS, self.config) else None
+        failover = FAILOVER.get()
         if failover is not None and failover.should_move(client, operation, reply):
             await self._leave_node(client, (reply.last_step or reply).node, on, origin)
         return reply

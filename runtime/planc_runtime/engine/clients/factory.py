@@ -31,7 +31,6 @@ from planc_runtime.engine.nodes.template_rendering import (
 from planc_runtime.engine.nodes.topology import TESTER, Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.http_not_found import can_be_absent
@@ -59,7 +58,6 @@ from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.status_code_extraction import statuses_in
 from planc_runtime.plan.written_cells import inserted_value
 from planc_vocabulary.port_selection import having_port, port_number
-from planc_vocabulary.simulator_versions import READS_AFRESH, STRESS_RUNS
 
 if TYPE_CHECKING:
     from planc_runtime.clients.hang_ups import HangUps
@@ -119,11 +117,8 @@ class ClientFactory:
             cookies=client.cookies,
             added=self.config.added,
             errors=self.config.errors if host is None else None,
-            refusal_wait=min(_REFUSAL_WAIT, seconds / 4)
-            if is_at_least(STRESS_RUNS, self.config)
-            else 0.0,
+            refusal_wait=min(_REFUSAL_WAIT, seconds / 4),
             filter=self.earlier_data[client].filtered if client in self.earlier_data else None,
-            keeps_unread_lines=not is_at_least(READS_AFRESH, self.config),
             hang_ups=self._hang_ups_of(client),
             reply_cuts=self.topology.watched_cuts() if client.over == "http" else None,
             timeout=seconds,

@@ -14,7 +14,6 @@ from planc_runtime.engine.clients.call_recording import complete_operation
 from planc_runtime.engine.clients.routes import Route
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
-from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import (
@@ -34,7 +33,6 @@ from planc_runtime.workloads.operation_generator import explicit_meaning
 from planc_vocabulary.additions import Added
 from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.operation_verbs import VERBS
-from planc_vocabulary.simulator_versions import RECORDS_PROBES
 
 
 def request_of(verb: str) -> dict[str, Any]:
@@ -65,9 +63,7 @@ class ProbeSession:
     _request: Operation | None = None
 
     def __post_init__(self) -> None:
-        is_stored = is_at_least(RECORDS_PROBES, self.config)
-        self._history = self.oplog.history if is_stored else History()
-        self.oplog.has_steps |= is_stored
+        self.oplog.has_steps = True
         if isinstance(self.connection, RunsFlows):
             self.connection.record_requests(self)
 
@@ -106,16 +102,14 @@ class ProbeSession:
 
     def _begin(self, name: str, args: Sequence[Any], extra: Mapping[str, Any]) -> Operation:
         if self._process is None:
-            # Later loads of an earlier simulator must keep the numbers of their clients.
-            is_stored = self._history is self.oplog.history
-            self._process = next(self.oplog.processes) if is_stored else 0
+            self._process = next(self.oplog.processes)
         now, meaning = self.world.now(), self.route.client.operations[name].meaning
         operation = Operation(-1, self._process, name, tuple(args), now, now, extra=dict(extra))
         operation.means, operation.cluster_tag = explicit_meaning(name, meaning), self.cluster_tag
-        return self._history.begin(operation)
+        return self.oplog.history.begin(operation)
 
     def _end(self, operation: Operation, reply: Reply) -> None:
-        complete_operation(operation, reply, self.world, self.oplog, self._history)
+        complete_operation(operation, reply, self.world, self.oplog, self.oplog.history)
         if self.route.omits(operation.node):
             operation.extra[OFF_ROUTE] = True
         if reply.outcome is Outcome.UNKNOWN:

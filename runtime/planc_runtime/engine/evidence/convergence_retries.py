@@ -15,12 +15,10 @@ from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.operation_log import OperationLog
-from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.history.verdict import Result, Verdict
 from planc_vocabulary.excuses import CATCH_UP
 from planc_vocabulary.result_kinds import ResultKind
-from planc_vocabulary.simulator_versions import CONFIRMS, RECORDS_PROBES
 
 CONVERGENCE = 10.0
 """Seconds that replicas get to agree, and a queue to deliver."""
@@ -148,8 +146,8 @@ class Convergence:
         """Repeat bad reads until a series is good. Both functions read, and say if it is good."""
         now, nodes = self.topology.world.now, len(self.topology.nodes())
         began, relapses, rounds = now(), 0, 0
-        turns = max(_GOOD_READS, nodes) if is_at_least(CONFIRMS, self.final_reads.config) else 0
-        waited = sum(self._waits) if is_at_least(RECORDS_PROBES, self.final_reads.config) else 0.0
+        turns = max(_GOOD_READS, nodes)
+        waited = sum(self._waits)
         seconds = max(0.0, (CONVERGENCE if nodes > 1 else _SINGLE_NODE) - waited)
         async for delay in retries(self.topology, self.extender, seconds):
             rounds += 1

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from math import inf
 from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
@@ -39,7 +38,6 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_operation
@@ -50,7 +48,6 @@ from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.plan.entities import Client, Workload
 from planc_vocabulary.hunt_faults import EVERY_REPLICA
 from planc_vocabulary.operation_verbs import STEPS
-from planc_vocabulary.simulator_versions import CONFIRMS, RECORDS_PROBES
 
 _STORING_VERBS = frozenset({"write", "cas", "append"})
 _VERIFIABLE = _STORING_VERBS | COUNTS | {"delete", "add", "remove"}
@@ -121,11 +118,9 @@ class FinalReads:
         return leader_if_followers_refuse(load, reader.endpoints, faults)
 
     def _has_nothing_to_lose(self, workload: Workload) -> bool:
-        """Earlier simulators read back no call beside such a load, and keep their histories."""
         sent = {o.f for o in self.oplog.history if o.workload == workload.name}
         own = sent & workload.client.operations.keys()
-        only_reads = bool(own) and all(is_read_only(workload.client, each) for each in own)
-        return only_reads and is_at_least(RECORDS_PROBES, self.config)
+        return bool(own) and all(is_read_only(workload.client, each) for each in own)
 
     async def _read_each_replica(
         self, reader: KeyReader, reference: Sequence[Recorded]
@@ -140,16 +135,12 @@ class FinalReads:
 
     def _never_acknowledged(self, workload: Workload, keys: Sequence[Arguments]) -> set[Arguments]:
         """Return the keys that may not exist, so that no retry would make them readable."""
-        if not is_at_least(CONFIRMS, self.config):
-            return set()
         own = self.oplog.history.of_workload(workload.name)
         acknowledged = (each for each in own if each.succeeded)
         known = {canonical(key) for each in acknowledged for key in _changed_keys(each)}
         return {args for args in keys if args and canonical(args[0]) not in known}
 
     def _retry_time(self) -> RetryTime:
-        if not is_at_least(CONFIRMS, self.config):
-            return RetryTime(inf)
         return self._retry_times.setdefault(self.phases.last_change, RetryTime())
 
     async def _probe(self, workload: Workload, reader: KeyReader) -> Probe:
@@ -381,7 +372,7 @@ class FinalReads:
 
     def _add_to_main_history(self, of_calls: History) -> None:
         """Copy the final reads of the keys whose calls the properties of the history cover."""
-        if self.phases.workloads or not is_at_least(RECORDS_PROBES, self.config):
+        if self.phases.workloads:
             return
         main = self.oplog.history
         keys = {(o.cluster, canonical(o.key)) for o in main}

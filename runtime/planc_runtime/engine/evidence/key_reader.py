@@ -20,7 +20,6 @@ from planc_runtime.engine.loads.key_reservation_policy import (
 )
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
-from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.stopwatch import spends
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation as Recorded
@@ -34,7 +33,6 @@ from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.additions import Added
 from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.operation_verbs import STEPS
-from planc_vocabulary.simulator_versions import BOTH_SIDES
 
 RECOVERY_TIMEOUT = 15.0
 """Seconds in which a healed cluster must serve again."""
@@ -127,7 +125,7 @@ class KeyReader:
     def _connect(self, node: str | None = None) -> Connection:
         endpoints = [each for each in self.endpoints if each.node == node] or self.endpoints
         spec, rng = self.client_factory.client_spec(self.client), self.config.rng(*self.stream)
-        if spec.route == "each" and node is None and is_at_least(BOTH_SIDES, self.config):
+        if spec.route == "each" and node is None:
             # That route resends nothing, so a write and its read could never both find a leader.
             spec = replace(spec, route="any")
         return connect(spec, endpoints, clock=self.world.now, rng=rng)
@@ -136,7 +134,7 @@ class KeyReader:
         """Return a reader that leaves a node which keeps refusing, as a follower may do forever."""
         names = [each.node for each in self.endpoints]
         is_stuck = self.client_factory.client_spec(self.client).route == "sticky"
-        if is_stuck and node in names and len(names) > 1 and is_at_least(BOTH_SIDES, self.config):
+        if is_stuck and node in names and len(names) > 1:
             start = names.index(node) + 1
             return replace(self, endpoints=[*self.endpoints[start:], *self.endpoints[:start]])
         return None

@@ -17,7 +17,6 @@ from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.backend import World
@@ -25,7 +24,6 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.value_formatting import as_text, show
 from planc_vocabulary.operation_semantics import GENERATED_ROLES
-from planc_vocabulary.simulator_versions import STRESS_RUNS
 
 MAX_VALUES = 1000
 """The maximum number of values per run, after which they repeat. Each takes milliseconds to
@@ -52,9 +50,8 @@ class WorkloadValues:
             return ()
         spec = load_spec(workload, self.context, rate)
         due = spec.rate.due(seconds) if spec.rate is not None and seconds is not None else math.inf
-        stream = place if is_at_least(STRESS_RUNS, self.config) else workload.name
         wanted = {
-            "seed": self.context.rng("values", stream, len(self.phases.blocks)).getrandbits(64),
+            "seed": self.context.rng("values", place, len(self.phases.blocks)).getrandbits(64),
             "count": max(1, math.ceil(min(MAX_VALUES, spec.most, due))),
             **generator_request(
                 workload.values.described, self.context, self.user_code, workload.client.folder

@@ -1,8 +1,7 @@
 """Policy that reserves keys which a workload must not overwrite, so that lost writes stay
 detectable.
 
-Workloads are unchanged in scenarios whose checks need no such keys, so that their seeds send the
-same operations.
+Workloads are unchanged in scenarios whose checks need no such keys.
 """
 
 from __future__ import annotations
@@ -14,12 +13,10 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.state.version_switches import is_at_least, keeps_evidence
 from planc_runtime.plan.entities import Client, Operation, Workload
 from planc_runtime.plan.library_loader import declared
 from planc_runtime.workloads.spec import LoadSpec, Reservation
 from planc_vocabulary.load_rules import FIRST_WRITE, KEPT_DELETES, RESERVED_KEYS, LoadRule
-from planc_vocabulary.simulator_versions import BOTH_SIDES
 
 _RANGE = 1000
 """Key numbers that are set aside for each run of a load."""
@@ -44,8 +41,6 @@ class ReservedKeys:
 
     def with_evidence(self, spec: LoadSpec, workload: Workload, seconds: float | None) -> LoadSpec:
         """Return a load that keeps the evidence which the expectations of its scenario need."""
-        if not keeps_evidence(self.config):
-            return spec
         body = self.config.declaration.body
         durable, spec = RESERVED_KEYS in self.rules, replace(spec, rules=self.rules)
         loads = (workload, *declared(body.__globals__, Workload))
@@ -60,10 +55,7 @@ class ReservedKeys:
         pause = max(_MIN_PAUSE * _MAX_KEYS, seconds or 0.0) / max_keys
         deletes = self.deletes_reserved_keys(workload)
         last = first + _RANGE - 1
-        by_node = is_at_least(BOTH_SIDES, self.config)
-        reservation = Reservation(
-            first, last, durable or deletes, pause, deletes=deletes, compares_by_node=by_node
-        )
+        reservation = Reservation(first, last, durable or deletes, pause, deletes=deletes)
         return replace(spec, reservation=reservation)
 
     def deletes_reserved_keys(self, workload: Workload) -> bool:

@@ -18,7 +18,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.history import History
 from planc_runtime.interfaces.client import Connection
-from planc_runtime.workloads.drive import Sender, drive
+from planc_runtime.workloads.drive import AS_DECLARED, Sender, drive
 from planc_runtime.workloads.fault_state import FaultReader
 from planc_runtime.workloads.load_client import LoadContext, LoadStats
 from planc_runtime.workloads.spec import LoadSpec
@@ -49,9 +49,9 @@ class LoadShare:
     endpoints: Sequence[Endpoint]
     values: UniqueCounter
     processes: UniqueCounter
-    sender: Sender
     stream: str
     """The name of its random streams."""
+    sender: Sender = AS_DECLARED
     recoveries: Recoveries | None = None
     """None if the clients never return to a node."""
     start: asyncio.Barrier | None = None

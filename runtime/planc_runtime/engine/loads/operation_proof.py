@@ -23,7 +23,6 @@ from planc_runtime.engine.probes.readiness import Readiness
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_notes import RunNotes
-from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.interfaces.reply_class import LATE, REFUSED, ReplyClass
@@ -34,7 +33,6 @@ from planc_vocabulary.faults import DAMAGING, HEALING_FAULTS
 from planc_vocabulary.measures import ERROR_MEASURES
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.scenario_facts import Feature
-from planc_vocabulary.simulator_versions import PROVES_OPERATIONS
 
 _FEWEST_FAILURES = 3
 """An operation that has failed less often is not judged, because a healthy start has errors too."""
@@ -68,7 +66,7 @@ def proves_operations(config: ScenarioConfig) -> bool:
         is_known = config.declaration.plan.version >= _STATES_EXPECTED_ERRORS
         if Feature.EXPECTS_ERRORS in facts.features or not is_known:
             return False
-    return is_at_least(PROVES_OPERATIONS, config)
+    return True
 
 
 def needs_proof(action: Action) -> bool:

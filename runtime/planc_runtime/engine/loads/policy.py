@@ -40,9 +40,6 @@ _GAP = 0.9
 
 
 class LoadPolicy:
-    plain: Sender = AS_DECLARED
-    """The sender of the requests that planc adds."""
-
     def __init__(self, config: ScenarioConfig, phases: RunPhases, faults: ActiveFaults) -> None:
         self._config, self._phases, self._faults = config, phases, faults
         self.rules = frozenset(rules_for(config.declaration.facts, config.run))
@@ -54,7 +51,7 @@ class LoadPolicy:
     ) -> tuple[LoadSpec, Sender]:
         """Return the final settings of a load and its sender."""
         if self._config.run is Run.DECLARED:
-            return spec, self.plain
+            return spec, AS_DECLARED
         facts, rng = self._config.declaration.facts, self._config.rng
         has_property = bool(facts.properties) or Feature.DURABILITY in facts.features
         spec = replace(spec, shares_keys=has_property or repeats_keys(spec, seconds))

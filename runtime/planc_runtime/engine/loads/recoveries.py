@@ -59,18 +59,12 @@ class RecoveryWatcher:
 
     @asynccontextmanager
     async def watching(
-        self,
-        nodes: Sequence[ClusterNode],
-        seconds: float | None,
-        *,
-        leaders_only: bool = False,
-        retries: bool = False,
+        self, nodes: Sequence[ClusterNode], seconds: float | None, *, leaders_only: bool = False
     ) -> AsyncIterator[Recoveries]:
-        """Count the recoveries of some nodes during a load of this length, and any `retries`."""
+        """Count the recoveries of some nodes during a load of this length."""
         recoveries, end = Recoveries(), self.context.now() + (inf if seconds is None else seconds)
         tasks = [
-            asyncio.create_task(self._watch(node, recoveries, end, leaders_only, retries))
-            for node in nodes
+            asyncio.create_task(self._watch(node, recoveries, end, leaders_only)) for node in nodes
         ]
         try:
             yield recoveries
@@ -80,12 +74,7 @@ class RecoveryWatcher:
             await asyncio.gather(*tasks, return_exceptions=True)
 
     async def _watch(
-        self,
-        node: ClusterNode,
-        recoveries: Recoveries,
-        end: float,
-        leaders_only: bool,
-        retries: bool,
+        self, node: ClusterNode, recoveries: Recoveries, end: float, leaders_only: bool
     ) -> None:
         announced, pause, backoff = 0, _POLL, _Backoff()
         while True:
@@ -97,7 +86,7 @@ class RecoveryWatcher:
                 pause = _POLL
             elif disruptions == announced:
                 pause = _POLL
-                if retries and backoff.is_due(self._last_heal(), self.context.now()):
+                if backoff.is_due(self._last_heal(), self.context.now()):
                     recoveries.retries[node.name] += 1
                     recoveries.changed.notify_all()
             elif not await self.readiness.passes_probe(node):

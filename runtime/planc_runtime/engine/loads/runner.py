@@ -33,7 +33,6 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.state.version_switches import aligns_loads, is_at_least, seeks_conditions
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import CanExec, SeedsHosts
@@ -46,7 +45,6 @@ from planc_runtime.workloads.spec import LoadSpec
 from planc_vocabulary import limits
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.scenario_runs import Run, has_sides
-from planc_vocabulary.simulator_versions import BOTH_SIDES, CONFIRMS, SPREADS_AFTER_HEALS
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,7 +81,7 @@ class LoadRunner:
             self.client_factory,
             self.recorder.summary,
             self.config.declaration.facts.delivery_limit,
-            self.recovery_watcher if seeks_conditions(self.config) else None,
+            self.recovery_watcher,
         ).subscribed(workloads)
 
     def check_flows(self, workloads: Sequence[Workload], since: float) -> None:
@@ -117,7 +115,7 @@ class LoadRunner:
         """Drive a workload and return its statistics. See `workloads.drive` for `seconds` and
         `until`.
         """
-        spec = replace(self._spec(workload, rate), ends_on_time=aligns_loads(self.config))
+        spec = replace(self._spec(workload, rate), ends_on_time=self.topology.world.real_time)
         _check_limits(spec, seconds if until is None else None)
         spec = replace(spec, values=replace(spec.values, generated=generated))
         spec = self.reserved_keys.with_evidence(spec, workload, seconds)
@@ -139,13 +137,8 @@ class LoadRunner:
         is_sticky = workload.client.route == "sticky" and len(names) > 1
         async with (
             # A single client shows only that the leader serves it, and not that a follower does.
-            self.recovery_watcher.watching(
-                homes,
-                seconds,
-                leaders_only=spec.clients == 1,
-                retries=is_at_least(SPREADS_AFTER_HEALS, self.config),
-            )
-            if is_sticky and seeks_conditions(self.config)
+            self.recovery_watcher.watching(homes, seconds, leaders_only=spec.clients == 1)
+            if is_sticky
             else nullcontext()
         ) as recoveries:
             share = replace(share, recoveries=recoveries, start=start)
@@ -180,7 +173,7 @@ class LoadRunner:
     def _judges_sides(self) -> bool:
         """A declared run leaves the sides to its stress run, if it has one."""
         declaration = self.config.declaration
-        if not (has_sides(declaration.facts) and is_at_least(BOTH_SIDES, self.config)):
+        if not has_sides(declaration.facts):
             return False
         if declaration.stress is None and self.recorder.notes.is_running_system:
             return True
@@ -254,7 +247,7 @@ class LoadRunner:
         ]
         is_hunted = SERVES_AGAIN in self.config.declaration.all_tags
         is_lone = spec.clients == 1 and any("leader" in node.service.roles for node in nodes)
-        if is_hunted and is_lone and is_at_least(CONFIRMS, self.config):
+        if is_hunted and is_lone:
             # The only client of a failure point would stay with a follower that refuses it.
             clients = [replace(each, leaves_followers=True) for each in clients]
         clients = [self.controls.intercepted(each, client, workload.name) for each in clients]
@@ -276,7 +269,6 @@ class LoadRunner:
             where,
             self.oplog.values,
             self.oplog.processes,
-            self.policy.plain,
             stream,
         )
 

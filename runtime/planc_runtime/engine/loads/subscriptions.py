@@ -136,8 +136,7 @@ class SubscriptionRunner:
     summary: ScenarioSummary
     delivery_limit: float
     """Seconds that the plan allows a delivery to take. No message is lost before they are over."""
-    recovery_watcher: RecoveryWatcher | None = None
-    """None if subscribers do not return to recovered nodes."""
+    recovery_watcher: RecoveryWatcher
 
     @asynccontextmanager
     async def subscribed(self, workloads: Sequence[Workload]) -> AsyncIterator[None]:
@@ -182,7 +181,7 @@ class SubscriptionRunner:
                 own = [each for each in members if each.cluster == cluster]
                 homes = {each.subscriber.home for each in own if each.subscriber.can_move}
                 nodes = [node for node in self.topology.nodes_of(cluster) if node.name in homes]
-                if self.recovery_watcher is not None and nodes:
+                if nodes:
                     watching = self.recovery_watcher.watching(nodes, None)
                     recoveries = await stack.enter_async_context(watching)
                     stack.callback(asyncio.create_task(self._move(own, recoveries)).cancel)

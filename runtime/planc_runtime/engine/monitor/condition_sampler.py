@@ -128,7 +128,6 @@ async def sample_condition(
             since,
             strict_types=True,
             warn=context.warn,
-            omits_down_nodes=context.omits_down_nodes,
         )
         found, _ = _evaluated(condition, scope)
         roles = tuple(view.asked)
@@ -165,10 +164,7 @@ def sample_without_requests(
 
 
 def _scope(context: EvalContext, view: HypotheticalView, since: float) -> Scope:
-    omits = context.omits_down_nodes
-    return replace(
-        context.scope(), view=view, since=since, strict_types=True, omits_down_nodes=omits
-    )
+    return replace(context.scope(), view=view, since=since, strict_types=True)
 
 
 def _asks_if_down_node_is_ready(part: AsyncExpr, scope: Scope) -> bool:

@@ -35,7 +35,6 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.notifier import Notifier
-from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.node import NodeState
@@ -46,7 +45,6 @@ from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.undecodable_body import Undecodable
 from planc_vocabulary.additions import Added
 from planc_vocabulary.faults import HEALED_BY_START, VERSION_CHANGES
-from planc_vocabulary.simulator_versions import SCRAPES_AT_EDGES
 
 REQUIRED_BY = "of_metric"
 DEFAULT_INTERVAL = 1.0
@@ -135,7 +133,7 @@ class MetricsScraper:
 
     async def catch_up(self) -> None:
         """Read what the nodes have counted so far, if a measure will need it."""
-        if self._is_required and is_at_least(SCRAPES_AT_EDGES, self.config):
+        if self._is_required:
             # A node that is paused or cut off must not hold up the plan.
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(_EDGE_TIMEOUT):

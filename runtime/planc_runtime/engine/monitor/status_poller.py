@@ -73,7 +73,6 @@ class Observer:
     status_probe: StatusProbe
     log_timestamps: LogTimestamps
     exits: UnexpectedExits
-    drops_overtaken_polls: bool
 
     def __post_init__(self) -> None:
         self._period = SIMULATED_PERIOD if traits_of(self.world.name).simulated else REAL_PERIOD
@@ -167,7 +166,7 @@ class Observer:
             status, error = await self.status_probe.read_status(node), None
         except (ProbeFailed, Missing, OSError) as failure:
             status, error = None, str(failure)
-        if number < polls.ended and self.drops_overtaken_polls:
+        if number < polls.ended:
             return
         polls.ended, polls.as_of = number, began
         if error is not None:

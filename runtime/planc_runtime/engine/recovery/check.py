@@ -16,7 +16,6 @@ from planc_runtime.engine.recovery.stuck_loads import StuckLoads
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.state.version_switches import seeks_conditions
 from planc_runtime.engine.statements.open_properties import OpenProperties
 from planc_runtime.results.summary import Reason
 from planc_runtime.results.verdict_rule import Ending
@@ -76,13 +75,11 @@ class Recovery:
         # A run that explores failure points has been judged after each trial.
         if self.config.options.points is None:
             await self._check_loads()
-        # The load of an earlier simulator does not return to nodes, and its plans must still pass.
-        is_required, nodes = seeks_conditions(self.config), self.restarted_nodes
-        may_ask = is_required and not self.recorder.is_decided
+        nodes, may_ask = self.restarted_nodes, not self.recorder.is_decided
         await nodes.examine(may_ask=may_ask, given_up=self.recorder.notes.given_up)
         self.recorder.summary.remarks += nodes.remarks()
         await self.properties.after_probes()
-        return list(nodes.reasons()) if is_required else []
+        return list(nodes.reasons())
 
     async def _check_loads(self) -> None:
         await self.commands.check()

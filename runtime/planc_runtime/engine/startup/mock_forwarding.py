@@ -37,8 +37,6 @@ class NotForwarded(Exception):
 class Forwarder:
     topology: Topology
     certificates: Certificates
-    is_transparent: bool
-    """False for an earlier simulator, which drops 1xx responses and half-closed clients."""
     _half_closed: list[asyncio.Event] = field(default_factory=list)
     """The events that abandon their exchanges, the oldest first."""
 
@@ -65,7 +63,7 @@ class Forwarder:
     async def _wait_until_abandoned(
         self, client: MockConnection, input_ended: asyncio.Future[None]
     ) -> None:
-        if not (await client.wait_for_end_of_input() and self.is_transparent):
+        if not await client.wait_for_end_of_input():
             return
         input_ended.set_result(None)
         self._half_closed.append(abandoned := asyncio.Event())
@@ -94,8 +92,7 @@ class Forwarder:
                     case h11.NEED_DATA:
                         http.receive_data(await reader.read(_BUFFER_BYTES))
                     case h11.InformationalResponse():
-                        if self.is_transparent:
-                            await client.relay(_for_client(event))
+                        await client.relay(_for_client(event))
                     case h11.Response():
                         on_status(event.status_code)
                         await client.relay(_for_client(event))

@@ -34,7 +34,6 @@ from planc_runtime.engine.startup.mock_forwarding import Forwarder, NotForwarded
 from planc_runtime.engine.startup.mock_listener import MockListener
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
@@ -44,7 +43,6 @@ from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.nodeset import Records
 from planc_runtime.plan.scope import Missing, Scope
 from planc_vocabulary.route_paths import parameters_in
-from planc_vocabulary.simulator_versions import TRANSPARENT_MOCKS
 
 PORT = 8080
 """The default port on a simulated host. Real backends choose a free port."""
@@ -265,8 +263,7 @@ class MockServer:
                 return Response(status, headers, body, end)
         if request["method"] == "HEAD":
             # It shows what the next GET would get.
-            advances = not self._forwarder.is_transparent
-            return await self._answer({**request, "method": "GET"}, advances=advances)
+            return await self._answer({**request, "method": "GET"}, advances=False)
         if self._mock.fallback is not None:
             self._has_fallen_back = True
             return self._mock.fallback
@@ -333,9 +330,7 @@ class MockServers:
         self._servers: dict[str, MockServer] = {}
 
     async def open(self) -> None:
-        forwarder = Forwarder(
-            self.topology, self.certificates, is_at_least(TRANSPARENT_MOCKS, self.config)
-        )
+        forwarder = Forwarder(self.topology, self.certificates)
         for mock in self.config.declaration.mocks:
             server = MockServer(
                 mock, self.topology, self.context, self.recorder, self.faults, forwarder

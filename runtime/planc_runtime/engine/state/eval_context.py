@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from random import Random
 from types import MappingProxyType
@@ -37,18 +37,15 @@ class EvalContext:
     warn: Callable[[str], None]
     """See `Scope.warn`."""
     poll: Callable[[Iterable[StatusRead], float], Awaitable[None]] | None = None
-    """See `Observer.refresh`. It is None under the simulators that read the last periodic poll."""
-    omits_down_nodes: bool = False
-    """See `Scope`. It applies to the samples of conditions."""
-    executions: Counter[Hashable] | None = None
-    """How often each line has run. It is None under the simulators that repeat a line's choices."""
+    """See `Observer.refresh`. It is None in the contexts that the observer itself uses."""
+    executions: Counter[Hashable] = field(default_factory=Counter)
+    """How often each line has run."""
 
     @contextmanager
     def executing(self, line: Hashable) -> Iterator[None]:
         """Let this execution of a line choose its own random nodes, which its retries keep."""
-        counts = Counter() if self.executions is None else self.executions
-        token = _EARLIER_EXECUTIONS.set(counts[line])
-        counts[line] += 1
+        token = _EARLIER_EXECUTIONS.set(self.executions[line])
+        self.executions[line] += 1
         try:
             yield
         finally:

@@ -70,7 +70,7 @@ class ControlFlow:
                 await self.abort_when(step.arguments[0], step.location)
             case _:
                 earlier = len(self.recorder.summary.expectations)
-                await self.steps.take(step, in_block=not (is_alone and self.values.is_current))
+                await self.steps.take(step, in_block=not is_alone)
                 if self.timeline is not None and step.kind in ("expect", "eventually", "stays"):
                     self.timeline.note_check(step.location, earlier, self.context.now())
 
@@ -124,11 +124,7 @@ class ControlFlow:
 
     async def when_in_block(self, condition: Any, *, is_alone: bool) -> bool:
         """Decide a branch without delaying the statements that are timed against this one."""
-        if (
-            is_alone
-            and self.values.is_current
-            and any(status_reads(condition, self.context.scope()))
-        ):
+        if is_alone and any(status_reads(condition, self.context.scope())):
             return await self.when(condition)
         await self.steps.starting.wait_for(condition)
         await self.context.refresh(condition)
@@ -138,7 +134,7 @@ class ControlFlow:
         return is_true(condition, scope)
 
     def rounds(self, count: int) -> Iterator[int]:
-        return self.steps.rounds(count) if self.values.is_current else iter(range(count))
+        return self.steps.rounds(count)
 
     async def rounds_until(
         self, condition: Any, within: Any, location: SourceLocation | None

@@ -138,7 +138,7 @@ class LateEffects:
         return False not in earlier and (held_before or not self._changing_steps)
 
     def _value_before(self, fault: _BeforeFault, condition: Any) -> bool | None:
-        context, observations = self.conditions.context_of_waits, self.conditions.observations
+        context, observations = self.conditions.context, self.conditions.observations
         with contextlib.ExitStack() as stack:
             for node, moment in fault.nodes.items():
                 stack.enter_context(node.as_of(moment))
@@ -189,7 +189,7 @@ class _Watch(NamedTuple):
         if isinstance(condition, CallCondition):
             return await conditions.sample_call(condition, self.began)
         quiet = True if is_plain(condition) else None
-        context, observations = conditions.context_of_waits, conditions.observations
+        context, observations = conditions.context, conditions.observations
         return await sample_condition(condition, context, observations, self.began, quiet)
 
 

@@ -23,7 +23,6 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import BlockRecord, RunPhases
-from planc_runtime.engine.state.version_switches import aligns_loads
 from planc_runtime.engine.statements.control_flow import ControlFlow
 from planc_runtime.engine.statements.early_checks import PLACE, EarlyChecks, Place
 from planc_runtime.engine.task_groups import first_error
@@ -400,7 +399,7 @@ class BlockRunner:
 
     def _starts_slowly(self, workload: Workload) -> bool:
         """Programs can take seconds to start, and so can the password hashes of logins."""
-        logs_in = workload.client.token is not None and aligns_loads(self.config)
+        logs_in = workload.client.token is not None and self.recorder.summary.simulator is None
         return logs_in or workload.client.program is not None
 
     def _cut_off(self, injector: FaultInjector, record: BlockRecord, *, early: bool) -> None:

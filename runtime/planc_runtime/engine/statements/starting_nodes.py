@@ -48,8 +48,6 @@ class StartingNodes:
     faults: ActiveFaults
     phases: RunPhases
     recorder: Recorder
-    is_enabled: bool
-    """False under earlier simulators, whose pinned seeds need the earlier timing."""
     _missed: dict[ClusterNode, _MissedStart] = field(default_factory=dict)
 
     async def wait_for(self, line: Any) -> None:
@@ -67,7 +65,7 @@ class StartingNodes:
     def _starting(self) -> list[ClusterNode]:
         # `after ready` and `after scenario` have waits of their own, and a timeline has none.
         is_outside_body = bool(DEFAULT_NODES.get()) or not self.recorder.is_recording
-        if not self.is_enabled or self.phases.is_in_block or is_outside_body:
+        if self.phases.is_in_block or is_outside_body:
             return []
         return [node for node in self._all_nodes() if node.is_starting]
 

@@ -30,7 +30,7 @@ from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.node_targets import AnyOf, InRole, NodeGroup, OneNode
 from planc_runtime.plan.nodeset import NodeSet, NodeView
 from planc_runtime.plan.scope import Missing, Scope, WrongItems
-from planc_runtime.plan.variables import Argument, Variable, as_written
+from planc_runtime.plan.variables import Argument, Variable
 from planc_runtime.plan.written_cells import with_texts
 
 
@@ -39,8 +39,6 @@ class ValueTaker:
     context: EvalContext
     pending: PendingStatements
     starting: StartingNodes
-    is_current: bool
-    """False under earlier simulators, whose pinned seeds need the earlier evaluations."""
     _draws: Counter[str] = field(default_factory=Counter)
 
     def let(self, name: str, value: Any) -> NamedValue:
@@ -71,8 +69,6 @@ class ValueTaker:
 
     async def arguments(self, given: Sequence[Any], location: SourceLocation | None) -> list[Any]:
         """Return the arguments of a named block with the values that they have now."""
-        if not self.is_current:
-            return list(map(as_written, given))
         found: list[Any] = []
         for each in given:
             if isinstance(each, Argument):
@@ -130,7 +126,7 @@ class ValueTaker:
     def _stream(self, name: str) -> Random:
         """Return a random stream. `let victim = any 1 of store` draws again in each round."""
         earlier = self._draws[name]
-        self._draws[name] += self.is_current
+        self._draws[name] += 1
         return self.context.rng("let", name, earlier) if earlier else self.context.rng("let", name)
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine import replay_command
 from planc_runtime.engine.nodes.template_rendering import plain, render_template
 from planc_runtime.engine.options import Options, Test
@@ -17,6 +18,7 @@ from planc_runtime.results.summary import (
     ScenarioSummary,
     StatementSummary,
 )
+from planc_vocabulary.simulator_versions import CURRENT
 
 
 def initial_summary(
@@ -40,7 +42,7 @@ def initial_summary(
         line=str(locate(declaration.location, plan.source)) if declaration.location else "",
         backend=options.backend,
         seed=seed,
-        simulator=replay_command.simulator_version(declaration, options),
+        simulator=CURRENT if traits_of(options.backend).simulated else None,
         planted=options.plant,
         control=options.control,
         repeat=test.repeat,

@@ -56,7 +56,6 @@ from planc_runtime.results.summary import (
 from planc_runtime.results.verdict_rule import JUDGED, Ending, set_verdict, verdict_of
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary.result_kinds import NODE, ResultKind
-from planc_vocabulary.simulator_versions import CURRENT
 
 _EXPLAINED = 3
 """The number of violations for which the logs are searched."""
@@ -319,11 +318,6 @@ class ScenarioOutcome:
         summary.remarks += self.second_logins.remarks(had_faults=bool(summary.faults))
         if isinstance(self.topology.world, HasRemarks):
             summary.remarks = list(dict.fromkeys((*summary.remarks, *self.topology.world.remarks)))
-        if summary.simulator not in (None, CURRENT):
-            # Other runs do not pay for this import.
-            from planc_runtime.engine.summary.simulator_remarks import add_simulator_remark
-
-            add_simulator_remark(summary, self.config.declaration, self.config.options)
         world, has_passed = self.topology.world, summary.verdict is ScenarioVerdict.PASSED
         if not has_passed and isinstance(world, HasWeakerModes) and (weakness := world.weakness()):
             summary.remarks.insert(0, weakness)

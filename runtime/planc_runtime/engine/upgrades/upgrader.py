@@ -121,13 +121,7 @@ class Upgrader:
 
     async def _end_outages(self, batch: Replacements) -> None:
         """End the faults that keep some nodes down, as `start` does."""
-        kinds = HEALED_BY_START.difference(VERSION_CHANGES)
-        if self.faults.heals_by_node:
-            await self.faults.heal_of(batch, kinds)
-        else:
-            await self.faults.heal_where(
-                lambda fault: fault.kind in kinds and all(node in batch for node in fault.nodes)
-            )
+        await self.faults.heal_of(batch, HEALED_BY_START.difference(VERSION_CHANGES))
 
     async def _stop(self, node: ClusterNode, new: NodeVersion, upgrade: Upgrade) -> CallbackHandle:
         old = node.version

@@ -62,8 +62,8 @@ class AppearancePolls:
     ids_in: Callable[[Any], list[Any] | Unreadable]
     is_disturbed: Callable[[], bool]
     """Says whether a load or a fault has been active since the check began."""
-    confirmation: Callable[[float], Confirmation] | None
-    """Takes a bound. It is None for the simulators that make no additional reads."""
+    confirmation: Callable[[float], Confirmation]
+    """Takes a bound."""
     dead_source: Callable[[], str]
     """Says why the query can never be answered again, if that is so."""
     is_hurried: bool
@@ -153,11 +153,10 @@ class AppearancePolls:
     async def _confirm(
         self, reads: Sequence[Read], seconds: float, *, has_relapsed: bool, is_due: bool
     ) -> None:
-        if self.confirmation is not None:
-            calls = [(each.step, each.results) for each in reads]
-            polls = self.confirmation(seconds).polls(calls, has_relapsed=has_relapsed)
-            async for began, results in polls:
-                self._record(began, results, is_due)
+        calls = [(each.step, each.results) for each in reads]
+        polls = self.confirmation(seconds).polls(calls, has_relapsed=has_relapsed)
+        async for began, results in polls:
+            self._record(began, results, is_due)
 
     def _findings(self) -> Findings:
         return check_appearances(self.requests(), self.snapshots, self.rule)

@@ -77,7 +77,6 @@ from planc_vocabulary import limits
 from planc_vocabulary.excuses import SLOW_READ_BACK
 from planc_vocabulary.faults import CRASHES, HEALING_FAULTS
 from planc_vocabulary.result_kinds import ResultKind
-from planc_vocabulary.simulator_versions import STRESS_RUNS
 
 _REPEAT_PAUSE = 0.1
 _BUSY_PAUSE = 1.0
@@ -97,7 +96,6 @@ class CrossServiceChecks:
     extender: WaitExtender
     reader: SourceReader
     replicas: ReplicaFinder
-    simulator: int | None
     pace: ReadPace
     notes: CrossServiceNotes
     dead_nodes: DeadNodes
@@ -109,11 +107,6 @@ class CrossServiceChecks:
     """For such a check, the verdict on the calls as written."""
     sample: Sequence[Operation] | None = None
     """The operations to which a check is limited."""
-
-    @property
-    def _may_add_reads(self) -> bool:
-        """Further requests would change the histories of earlier simulators."""
-        return self.simulator is None or self.simulator >= STRESS_RUNS
 
     def dead_source(self, wanted: Appears | Agrees) -> str:
         """Return why a call of a check can never be answered again, or ""."""
@@ -176,9 +169,7 @@ class CrossServiceChecks:
                 main.set_result(verdict)
             return verdict
 
-        if self._may_add_reads:
-            return await with_replicas(wanted, check, self.reader, self.replicas, since + within)
-        return await check(wanted, self.reader, "")
+        return await with_replicas(wanted, check, self.reader, self.replicas, since + within)
 
     def _confirmation(self, within: float) -> Confirmation:
         is_under_load = self.phases.load_since is not None
@@ -417,7 +408,7 @@ class CrossServiceChecks:
             partial(self._requests, wanted),
             ids_of_this_run,
             is_disturbed,
-            self._confirmation if self._may_add_reads else None,
+            self._confirmation,
             partial(self.dead_source, wanted),
             self.is_hurried,
         )
@@ -511,7 +502,7 @@ class CrossServiceChecks:
         for each in subjects:
             if not is_timed and each.comparison.state == "late":
                 each.comparison.state = "agreed"
-        if within and self._may_add_reads and all(e.comparison.state == "agreed" for e in subjects):
+        if within and all(e.comparison.state == "agreed" for e in subjects):
             await self._confirmation(within).compare(compared)
         left_out = {name for each in subjects for name in each.comparison.ignored}
         # A field that some keys have is not left out on purpose.

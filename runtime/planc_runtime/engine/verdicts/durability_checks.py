@@ -37,7 +37,7 @@ class DurabilityChecks:
             if with_all.result is Result.FAILED:
                 verdict = verdict.excused_by(AVOIDED_NODE.used(left_out))
         verdict = await checks.unless_refuted_by_probes(_AS_PROPERTY, None, verdict)
-        verdict = checks.with_seed_hint(checks.convergence.with_probe_lag(verdict))
+        verdict = checks.convergence.with_probe_lag(verdict)
         return inverted(verdict, wanted.describe()) if wanted.lost else verdict
 
     async def _durability(self, wanted: AcknowledgedWrites) -> Verdict:

@@ -16,13 +16,11 @@ from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.evidence.queue_drain import QueueDrain
 from planc_runtime.engine.nodes.cluster_links import lone_nodes
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.client_sessions import session_links
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
-from planc_runtime.engine.state.version_switches import is_at_least, keeps_evidence
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.usercode.loader import load_reference
 from planc_runtime.engine.verdicts.combinators import OPPOSITE
@@ -48,7 +46,6 @@ from planc_vocabulary.excuses import AVOIDED_NODE, PROBE_KEY_MISSED
 from planc_vocabulary.final_read_properties import NEED_DRAIN, OF_FINAL_STATE
 from planc_vocabulary.hunt_faults import EVERY_REPLICA
 from planc_vocabulary.implied_checks import OF_LOCKS
-from planc_vocabulary.simulator_versions import CONFIRMS, CURRENT, STRESS_RUNS
 from planc_vocabulary.windowed_properties import SESSION_PROPERTIES, WINDOWED_PROPERTIES
 
 LOST = "no-acknowledged-write-lost"
@@ -56,7 +53,6 @@ _WINDOW_EDGE_NOTE = (
     "a change from outside the window is shown as a client of its own, and may end later"
 )
 _PROBE_NOTE = "planc sent some of these requests itself, to see whether the service works again"
-_NEED_EVIDENCE = OF_MESSAGES | {"linearizable", "set-total", "fenced"}
 _SURVIVOR_TIMEOUT = 5.0
 """Seconds to wait for a restarted cluster if the property itself requires no final reads."""
 
@@ -144,8 +140,6 @@ class HistoryChecks:
         else:
             with self.time_limit.suspended():
                 verdict = await self._check_whole_run(wanted)
-            if wanted.prop in _NEED_EVIDENCE:
-                verdict = self.with_seed_hint(verdict)
         return verdict
 
     def check(self, prop: str, history: History, options: Mapping[str, Any]) -> Verdict:
@@ -204,7 +198,7 @@ class HistoryChecks:
         needs_replicas = EVERY_REPLICA in self.config.declaration.all_tags and self.phases.workloads
         if obstacle and needs_replicas and verdict.result is Result.PASSED:
             return Verdict(Result.INCONCLUSIVE, obstacle, wanted.describe())
-        if prop == "mutually-exclusive" and is_at_least(CONFIRMS, self.config):
+        if prop == "mutually-exclusive":
             return locked_across(verdict, self.history(wanted), faults)
         return holds_across(prop, verdict, self.history(wanted), faults)
 
@@ -231,9 +225,8 @@ class HistoryChecks:
         )
 
     def _needs_reads_for_sessions(self, wanted: HistoryIs) -> bool:
-        """Return whether final reads must replace a session. Earlier simulators send none."""
-        version = simulator_version(self.config.declaration, self.config.options)
-        if wanted.prop not in SESSION_PROPERTIES or (version or STRESS_RUNS) < STRESS_RUNS:
+        """Return whether final reads must replace a session."""
+        if wanted.prop not in SESSION_PROPERTIES:
             return False
         return self.gathers and lacks_sessions(
             wanted.prop, self.history(wanted), self.applied_faults()
@@ -309,22 +302,6 @@ class HistoryChecks:
         if verdict is not None:
             return verdict
         return self.check(prop, history, {"model": load_reference(model, self.user_code.folders())})
-
-    def with_seed_hint(self, verdict: Verdict) -> Verdict:
-        """Add a hint if a pinned seed kept the load from gathering the evidence that a verdict
-        lacks.
-        """
-        if (
-            verdict.result is not Result.INCONCLUSIVE
-            or not self.phases.workloads
-            or keeps_evidence(self.config)
-        ):
-            return verdict
-        hint = (
-            f"add `simulator {CURRENT}` next to the seed, and the load keeps this evidence "
-            "automatically"
-        )
-        return replace(verdict, measured=f"{verdict.measured}; {hint}")
 
 
 def _may_be_leased(wanted: HistoryIs) -> bool:

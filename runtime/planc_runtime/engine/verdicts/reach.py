@@ -11,7 +11,6 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.state.version_switches import seeks_conditions
 from planc_runtime.engine.verdicts.meetings import Meetings
 from planc_runtime.engine.verdicts.overlaps import ENOUGH, count_overlaps
 from planc_runtime.history.verdict import Result, Verdict
@@ -125,7 +124,7 @@ class Reach:
             *(self.meetings.counts() if is_checked else ()),
             *of_nodes,
         ]
-        if seeks_conditions(self.config) and not has_failed:
+        if not has_failed:
             self.notes.remarks += [*self._without_stress(), *self.meetings.remarks()]
             names = {each.name for each in self.overlaps.phases.workloads}
             if gap := next(self.overlaps.gaps(names, probed=False), None):

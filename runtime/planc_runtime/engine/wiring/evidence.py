@@ -14,12 +14,9 @@ from planc_runtime.engine.loads.operation_proof import OperationProof
 from planc_runtime.engine.loads.policy import LoadPolicy
 from planc_runtime.engine.loads.recoveries import RecoveryWatcher
 from planc_runtime.engine.loads.runner import LoadRunner
-from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.wiring.monitoring import Monitoring
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
-from planc_vocabulary.simulator_versions import STRESS_RUNS
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +34,7 @@ class Evidence:
 def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) -> Evidence:
     config, topology, context = run.config, run.topology, run.context
     oplog, phases, faults, clients = run.oplog, run.phases, run.faults, requests.client_factory
-    load_policy = _load_policy(config)(config, phases, faults)
+    load_policy = LoadPolicy(config, phases, faults)
     reserved_keys = ReservedKeys(config, context, oplog, phases, load_policy.rules)
     load_runner = LoadRunner(
         config,
@@ -87,11 +84,3 @@ def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) ->
         SourceReader(requests.fanout, requests.executor, config.added),
         ReplicaFinder(topology, context, faults, clients, requests.default_cluster),
     )
-
-
-def _load_policy(config: ScenarioConfig) -> type[LoadPolicy]:
-    if is_at_least(STRESS_RUNS, config):
-        return LoadPolicy
-    from planc_runtime.engine.frozen_loads.policy import FrozenPolicy
-
-    return FrozenPolicy

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
@@ -21,10 +20,8 @@ from planc_runtime.engine.probes.readiness import Readiness
 from planc_runtime.engine.probes.status import CallSender, StatusProbe
 from planc_runtime.engine.startup.image_preparation import progress_reporter
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.wiring.state import RunState
-from planc_vocabulary.simulator_versions import READS_AFRESH
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,10 +68,7 @@ def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Mon
         is_after_step=bool(faults.at_steps()), started_under_fault=started_under_fault
     )
     supervisor = RestartSupervisor(world.now, exits)
-    reads_afresh = is_at_least(READS_AFRESH, config)
-    observer = Observer(
-        world, recorder, run.observations, status_probe, log_timestamps, exits, reads_afresh
-    )
+    observer = Observer(world, recorder, run.observations, status_probe, log_timestamps, exits)
     gauges = ResourceGauges(config, topology, context)
     scraper = MetricsScraper(config, context, user_code, commands, recorder.window_boundary)
     monitors = Monitors(config, world, run.overload, log_timestamps, observer, gauges, scraper)
@@ -95,11 +89,7 @@ def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Mon
         gauges,
         scraper,
         monitors,
-        replace(
-            context.with_readers(readers),
-            poll=observer.refresh if reads_afresh else None,
-            executions=Counter() if reads_afresh else None,
-        ),
+        replace(context.with_readers(readers), poll=observer.refresh),
     )
 
 

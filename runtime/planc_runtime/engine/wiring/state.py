@@ -7,7 +7,6 @@ from random import SystemRandom
 
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
-from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.cluster_view import ClusterView
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -25,14 +24,12 @@ from planc_runtime.plan.ambiguous_names import AMBIGUOUS_NAMES
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.workloads.unique_counter import UniqueCounter
 from planc_vocabulary.scenario_facts import Feature
-from planc_vocabulary.simulator_versions import heals_by_node
 
 
 @dataclass(frozen=True, slots=True)
 class RunState:
     config: ScenarioConfig
     world: World
-    simulator: int | None
     recorder: Recorder
     topology: Topology
     faults: ActiveFaults
@@ -53,8 +50,7 @@ def build_state(
     recorder = Recorder(config, summary, events, notes)
     topology = Topology(world, has_earlier_data=config.fresh_keys)
     AMBIGUOUS_NAMES.set(topology.ambiguous_names)
-    simulator = simulator_version(config.declaration, config.options)
-    faults = ActiveFaults(topology, config.line, recorder.emit, heals_by_node(simulator))
+    faults = ActiveFaults(topology, config.line, recorder.emit)
     faults.armed.fallback = config.fallback
     seeks_numbers = {Feature.APPEARS, Feature.OVERLAPS} & config.declaration.facts.features
     first_value = FIRST_ID if seeks_numbers else 1
@@ -73,7 +69,6 @@ def build_state(
     return RunState(
         config,
         world,
-        simulator,
         recorder,
         topology,
         faults,

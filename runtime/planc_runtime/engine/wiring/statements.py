@@ -17,7 +17,6 @@ from planc_runtime.engine.recovery.retries import Retries
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.failed_systems import earlier_failure
-from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.backlog_drain import BacklogDrain
 from planc_runtime.engine.statements.control_flow import ControlFlow
@@ -42,7 +41,6 @@ from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.faults.injector import FaultInjector
 from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.variables import CHOICES
-from planc_vocabulary.simulator_versions import AWAITS_STARTS, CONFIRMS, READS_AFRESH
 
 if TYPE_CHECKING:
     from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
@@ -73,16 +71,10 @@ def build_statements(
     symptoms = KnownSymptoms(config, recorder, lambda: count_turned_away(oplog, phases, faults))
     missed_deadlines = MissedDeadlines(config, conditions, faults, symptoms)
     late_effects = LateEffects(conditions, faults, phases, run.time_limit)
-    if is_at_least(CONFIRMS, config):
-        faults.before_disturbance = late_effects.note_fault
+    faults.before_disturbance = late_effects.note_fault
     startup = build_startup(run, monitoring, requests)
     starting = StartingNodes(
-        startup.waiter,
-        requests.executor.default_cluster,
-        faults,
-        phases,
-        recorder,
-        is_at_least(AWAITS_STARTS, config),
+        startup.waiter, requests.executor.default_cluster, faults, phases, recorder
     )
     steps = StepRunner(
         context,
@@ -112,15 +104,15 @@ def build_statements(
     )
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, checks.measures)
     guard = _guard(run, checks, aborts) if recorder.notes.is_running_system else None
-    taker = ValueTaker(context, recorder.pending, starting, is_at_least(READS_AFRESH, config))
-    CHOICES.set({} if taker.is_current else None)
+    taker = ValueTaker(context, recorder.pending, starting)
+    CHOICES.set({})
     flow = ControlFlow(config, context, recorder, conditions, steps, aborts, taker)
     injectors = _injectors(run, monitoring, requests, evidence, guard, flow, startup.upgrader)
     launcher = build_launcher(run, monitoring, requests, startup, injectors)
     values = WorkloadValues(config, run.world, context, phases, monitoring.user_code)
     exemptions = Exemptions(config, recorder, oplog, phases, Healings(run.topology, faults))
     retries = Retries(
-        phases.now, run.overload, recorder.summary, is_simulated=run.simulator is not None
+        phases.now, run.overload, recorder.summary, is_simulated=not run.world.real_time
     )
     commands = CommandRecovery(recorder, exemptions, retries, startup.waiter.wait_ready)
     blocks = BlockRunner(

@@ -10,7 +10,7 @@ from typing import Any
 from planc_runtime.workloads.fault_rules import (
     FrozenKeys,
     HeldLock,
-    LateWritesInClumps,
+    LateWrites,
     RoundAmounts,
     SparedCounters,
 )
@@ -34,7 +34,7 @@ _MOST_UNREAD = 4
 
 
 class ClumpGenerator(OperationGenerator):
-    _URGENT_RULES = (UnreadChanges, LateWritesInClumps)
+    _URGENT_RULES = (UnreadChanges, LateWrites)
     _last_change: GeneratedOperation | None = None
 
     @cached_property
@@ -150,14 +150,14 @@ class ClumpGenerator(OperationGenerator):
         if load_rules.LONG_SESSIONS in moving:
             yield SessionReads()
         if load_rules.UNREAD_CHANGES in moving and is_register:
-            yield UnreadChanges(faults, self._substitute, keeps_unread=True)
+            yield UnreadChanges(faults, self._substitute)
         if load_rules.LATE_WRITES in moving and is_register:
-            yield LateWritesInClumps(clock, reads_again=True)
+            yield LateWrites(clock)
         if load_rules.FROZEN_KEYS in moving:
             yield FrozenKeys(spec, faults)
         if load_rules.ROUND_AMOUNTS in spec.rules:
             yield RoundAmounts(faults)
         if load_rules.SPARED_COUNTERS in moving and spec.keys.count > 1:
-            yield SparedCounters(spec, faults, in_turn=True)
+            yield SparedCounters(spec, faults)
         if load_rules.HELD_LOCK in spec.rules and {"acquire", "release"} <= verbs:
             yield HeldLock(spec, faults, self._substitute)

@@ -137,10 +137,6 @@ def test_a_healthy_server_passes_after_each_kind_of_start(results):
     assert failures(results("slow", [*WAITING, *NOT_WAITING])) == {}
 
 
-def test_an_earlier_simulator_keeps_its_timing(results):
-    assert list(failures(results("slow", WAITING[:1], "--simulator", "11"))) == WAITING[:1]
-
-
 def test_a_node_that_answers_too_early_can_be_tested(results):
     call = "call api.stats() on n1"
     tests = [

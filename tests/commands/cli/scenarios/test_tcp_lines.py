@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
 from tests.support.running import ran
 
 SERVER = r"""
@@ -42,12 +41,10 @@ def run(project: Path, body: str):
     return summary
 
 
-@pytest.mark.parametrize(("simulator", "reply"), [(11, "1"), (10, "")])
-def test_an_unread_line_is_a_reply_only_for_pinned_seeds(project, simulator, reply):
-    body = f"""simulator {simulator}
-    expect call c.ask("list") has value == "a"
+def test_an_unread_line_is_not_the_next_reply(project):
+    body = """expect call c.ask("list") has value == "a"
     wait 1s
-    expect call c.ask("count") has value == "{reply}"
+    expect call c.ask("count") has value == "1"
     """
     summary = run(project, body)
     assert summary.verdict == "passed", summary.because

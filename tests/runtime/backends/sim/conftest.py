@@ -17,7 +17,6 @@ from planc_runtime.backends.sim.node import SimNode
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, NodeInfo, StopPolicy
 from planc_vocabulary.run_budget import RunBudget
-from planc_vocabulary.simulator_versions import CURRENT
 
 T = TypeVar("T")
 
@@ -54,9 +53,7 @@ class Stage:
         sys.path_importer_cache.pop(str(self.programs), None)
         return f"{name}:main"
 
-    def run(
-        self, scenario: Callable[[], Awaitable[T]], seed: int = 7, simulator: int = CURRENT
-    ) -> T:
+    def run(self, scenario: Callable[[], Awaitable[T]], seed: int = 7) -> T:
         """Run a scenario in a world of its own."""
         self.runs += 1
 
@@ -65,7 +62,7 @@ class Stage:
             return await scenario()
 
         directory = self.folder / f"run{self.runs}"
-        settings = Settings(seed, directory, simulator=simulator, budget=self.budget)
+        settings = Settings(seed, directory, budget=self.budget)
         return SimBackend().execute(settings, main)
 
     def node(self, name: str) -> SimNode:

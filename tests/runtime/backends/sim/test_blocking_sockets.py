@@ -127,9 +127,8 @@ SERVERS = {
 }
 
 
-@pytest.mark.parametrize("simulator", [1, 2])
 @pytest.mark.parametrize("server", SERVERS)
-def test_servers_answer_pause_and_restart(stage: Any, server: str, simulator: int) -> None:
+def test_servers_answer_pause_and_restart(stage: Any, server: str) -> None:
     source = "import socketserver\nsocketserver.TCPServer.allow_reuse_address = True\n"
     source += program(SERVERS[server])
 
@@ -150,7 +149,7 @@ def test_servers_answer_pause_and_restart(stage: Any, server: str, simulator: in
         assert not stage.world.refused
         return [*answers, await stage.ask("n1", "d")]
 
-    assert stage.run(scenario, simulator=simulator) == ["a", "b", "c", "d"]
+    assert stage.run(scenario) == ["a", "b", "c", "d"]
 
 
 def test_a_sender_blocks_until_the_peer_reads_and_loses_nothing(stage: Any) -> None:

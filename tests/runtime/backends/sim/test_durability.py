@@ -35,7 +35,7 @@ RETRYING = """
 OVERWRITE = "os.pwrite(file, b'new', 0)"
 
 
-def after_retry(stage: Any, write: str, then: str = "pass", simulator: int = 2) -> bytes:
+def after_retry(stage: Any, write: str, then: str = "pass") -> bytes:
     async def scenario() -> bytes:
         node = await stage.start("n1", RETRYING.format(write=write, then=then))
         handle = await stage.world.set_disk("n1", DiskRule(fail_sync=True))
@@ -45,7 +45,7 @@ def after_retry(stage: Any, write: str, then: str = "pass", simulator: int = 2) 
         await stage.world.lose_unsynced("n1")
         return bytes((node.placement.data / "f").read_bytes())
 
-    return bytes(stage.run(scenario, simulator=simulator))
+    return bytes(stage.run(scenario))
 
 
 def test_a_retried_sync_saves_nothing_although_reads_show_it(stage: Any) -> None:
@@ -68,10 +68,6 @@ def test_a_dropped_page_is_saved_only_when_it_is_written_again(
     stage: Any, write: str, then: str, left: bytes
 ) -> None:
     assert after_retry(stage, write, then) == left
-
-
-def test_simulator_1_keeps_the_pages_dirty(stage: Any) -> None:
-    assert after_retry(stage, OVERWRITE, simulator=1) == b"new"
 
 
 def test_a_synchronous_write_fails_with_the_disk(stage: Any) -> None:

@@ -44,28 +44,25 @@ LARGE = bytes(range(250)) * 200
 
 
 def test_a_large_write_is_split_by_the_seed_and_keeps_its_time(stage: Any) -> None:
-    split, whole = reads(stage, [LARGE]), reads(stage, [LARGE], simulator=1)
+    split = reads(stage, [LARGE])
 
-    assert sizes(whole) == {(len(LARGE),)}
     assert all(len(each) > 1 and each[0] % MSS == 0 for each in sizes(split))
     assert all(b"".join(data for _, data in each) == LARGE for each in split)
-    assert [{at for at, _ in each} for each in split] == [{each[0][0]} for each in whole]
+    assert all(len({at for at, _ in each}) == 1 for each in split)
     assert split == reads(stage, [LARGE])
     assert sizes(split) != sizes(reads(stage, [LARGE], seed=8))
 
 
 def test_small_writes_are_sometimes_merged_and_never_split(stage: Any) -> None:
     assert sizes(reads(stage, [b"one", b"two"])) == {(3, 3), (6,)}
-    assert sizes(reads(stage, [b"one", b"two"], simulator=1)) == {(3, 3)}
 
 
 def test_a_slow_link_delivers_segment_by_segment(stage: Any) -> None:
     first = reads(stage, [LARGE], rate=1e6)[0]
 
     assert {len(data) for _, data in first[:-1]} == {MSS}
-    assert first[-1][0] == pytest.approx(
-        reads(stage, [LARGE], rate=1e6, simulator=1)[0][0][0], abs=1e-4
-    )
+    # The headers of each segment take their time too.
+    assert first[-1][0] - first[0][0] == pytest.approx(8 * (len(LARGE) - MSS) / 1e6, rel=0.05)
 
 
 def test_a_writer_that_never_reads_learns_that_its_peer_has_died(stage: Any) -> None:
@@ -108,7 +105,6 @@ def test_a_crashed_server_without_reuse_address_cannot_bind_for_a_minute(stage: 
         return running
 
     assert stage.run(scenario) == [False, True]
-    assert stage.run(scenario, simulator=1) == [True, True]
 
 
 def test_a_paused_server_queues_no_more_than_its_backlog(stage: Any) -> None:

@@ -7,7 +7,6 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 
@@ -15,7 +14,6 @@ import planc_runtime
 from planc_host import bundled_libraries
 from planc_runtime.backends import catalog
 from planc_runtime.backends.sim import SimBackend
-from planc_runtime.engine import options, replay_command
 from planc_runtime.interfaces.backend import Traits
 
 ENGINE = Path(planc_runtime.__file__).parent / "engine"
@@ -43,11 +41,11 @@ def plugins(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
 
 
 @pytest.mark.parametrize(
-    ("name", "version"), [("sim", 1), ("declaring", 1), ("inheriting", None), ("missing", None)]
+    ("name", "is_simulated"),
+    [("sim", True), ("declaring", True), ("inheriting", False), ("missing", False)],
 )
-def test_a_plug_in_is_treated_as_it_declares(plugins: None, name: str, version: int | None) -> None:
-    pinned: Any = SimpleNamespace(seed=7, simulator=None, plan=SimpleNamespace(simulator=None))
-    assert replay_command.simulator_version(pinned, options.Options(backend=name)) == version
+def test_a_plug_in_is_treated_as_it_declares(plugins: None, name: str, is_simulated: bool) -> None:
+    assert catalog.traits_of(name).simulated is is_simulated
 
 
 def test_the_engine_compares_no_name_of_a_backend_or_library() -> None:

@@ -129,9 +129,9 @@ def _pwrite(process: Process, number: int, data: Any, offset: int) -> int:
 def _before_write(
     process: Process, number: int, length: int, offset: int | None
 ) -> Descriptor | None:
-    """Check for free space, for a call that a full disk rejects only since simulator 2."""
+    """Check for free space, for a call that a full disk rejects as a whole."""
     descriptor = descriptor_of(process, number)
-    if descriptor is not None and process.loop.behaviour.strict_files:
+    if descriptor is not None:
         descriptor.require_space(length, offset)
     return descriptor
 
@@ -141,7 +141,7 @@ def _fitting_buffers(
 ) -> tuple[Descriptor | None, Any]:
     """Like `_before_write`, and also return the buffers, or the part of them that fits."""
     descriptor = descriptor_of(process, number)
-    if descriptor is None or not process.loop.behaviour.strict_files:
+    if descriptor is None:
         return descriptor, buffers
     part = descriptor.fitting(data := b"".join(buffers), offset)
     return descriptor, buffers if part is data else [part]
@@ -166,7 +166,7 @@ def _pwritev(process: Process, number: int, buffers: Any, offset: int, flags: in
     if descriptor is not None:
         descriptor.wrote(count, b"".join(buffers), place)
         if flags & _RWF_SYNCS and not descriptor.syncs:
-            descriptor.sync_write()
+            descriptor.sync()
     return count
 
 

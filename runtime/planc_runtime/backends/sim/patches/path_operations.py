@@ -79,7 +79,7 @@ def absolute_path(process: Process, path: Any, dir_fd: int | None = None) -> Any
     if isinstance(path, int):
         return path
     text = os.fsdecode(path)
-    if not text and process.loop.behaviour.strict_files:
+    if not text:
         return text
     if not text.startswith("/"):
         text = f"{_getcwd(process) if dir_fd is None else path_of(dir_fd)}/{text}"

@@ -120,7 +120,6 @@ def _track_descriptors(patches: Patches) -> None:
         if isinstance(endpoint, RawStream) and endpoint.transport is not None:
             endpoint.transport.sock.setsockopt(*LINGER, sock.getsockopt(*LINGER, 8))
         process.loop.sockets.close(sock.fileno())
-        process.loop.unbound_listeners.pop(sock, None)
         close(sock, *args)
         process.descriptors_changed()
 
