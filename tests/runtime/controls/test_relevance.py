@@ -120,7 +120,7 @@ def test_a_latency_limit_above_the_timeout_is_a_finding(results):
 
 def test_a_staleness_limit_longer_than_the_run_survives(results):
     # A history that ends on a stale read leaves the limit undecided, so this one is pinned.
-    body = "stress off\n run traffic for 3s\n expect max staleness < 1h"
+    body = "seed 3\n stress off\n run traffic for 3s\n expect max staleness < 1h"
 
     (pair,) = results(body, load="rate 20/s\n keys 2 uniform").values()
 
