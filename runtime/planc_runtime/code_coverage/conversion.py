@@ -109,7 +109,7 @@ def _add_commands(
 
 
 def _add_unattributed(record: ScenarioCoverage, folder: Path, tree: SourceTree) -> None:
-    """Read data that belongs to no single node: that of a simulation, or of an earlier release."""
+    """Read data that belongs to no single node, such as that of a simulation."""
     everything = NodeFolder(folder, Journal(""))
     files = everything.data_files(".coverage.*")
     _add(record, everything, tree, {python: python.read_files(files, everything, tree)})

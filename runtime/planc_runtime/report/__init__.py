@@ -8,7 +8,8 @@ the run was killed.
 from __future__ import annotations
 
 from planc_runtime.report.assemble import Analysis, analyze, assemble, render, render_coverage
-from planc_runtime.report.code_coverage import RunCoverage, find_uninstrumented, read_unconverted
+from planc_runtime.report.code_coverage import RunCoverage, find_uninstrumented
+from planc_runtime.report.coverage_migration import convert_go_counters
 from planc_runtime.report.model import WORST_FIRST
 from planc_runtime.report.plain_text import in_short
 from planc_runtime.report.rerun import Rerun, is_stale
@@ -21,11 +22,11 @@ __all__ = [
     "RunCoverage",
     "analyze",
     "assemble",
+    "convert_go_counters",
     "find_uninstrumented",
     "in_short",
     "is_stale",
     "read_run",
-    "read_unconverted",
     "record_interruption",
     "render",
     "render_coverage",

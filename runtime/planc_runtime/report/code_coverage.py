@@ -43,7 +43,7 @@ def collect_coverage(run: RunReport) -> RunCoverage | None:
     from planc_runtime.code_coverage.source_tree import SourceTree
 
     tree = SourceTree(_project_root(found[0][0], found[0][2], run.folder))
-    # An earlier release, and a scenario that was killed, leave only the languages' own data.
+    # A scenario that was cut off has only the languages' own data.
     scenarios = [
         MeasuredScenario(
             plan.key,
@@ -60,15 +60,6 @@ def collect_coverage(run: RunReport) -> RunCoverage | None:
     for scenario in scenarios:
         ran.setdefault(scenario.plan, {})[scenario.name] = scenario.record.files
     return RunCoverage(total, plans, ran)
-
-
-def read_unconverted(plan: Path, root: Path) -> list[ScenarioCoverage]:
-    """Return the coverage of those scenarios of a plan that an earlier release has stored."""
-    from planc_runtime.code_coverage.conversion import convert
-    from planc_runtime.code_coverage.source_tree import SourceTree
-
-    tree, folders = SourceTree(root), (each.parent for each in plan.glob(f"scenarios/*/{FOLDER}"))
-    return [convert(each, tree, ()) for each in folders if ScenarioCoverage.find(each) is None]
 
 
 def find_uninstrumented(plans: Iterable[Path], root: Path) -> set[str]:

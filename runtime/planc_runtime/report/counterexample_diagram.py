@@ -16,7 +16,6 @@ from typing import Any
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.node_role_timeline import class_of
-from planc_runtime.results.fault_selection import label_of
 from planc_runtime.results.summary import FaultSummary
 from planc_vocabulary.phrases import shorten
 
@@ -129,8 +128,7 @@ def draw(evidence: Mapping[str, Any], faults: Sequence[FaultSummary]) -> Diagram
     picture.ticks = [Tick(x, f"{at:.3f} s") for at, x in _spaced(places)]
     picture.breaks = _breaks(places)
     picture.shades = [
-        Shade(x, w, label_of(fault), row, class_of(fault))
-        for row, (x, w, fault) in enumerate(shaded)
+        Shade(x, w, fault.label, row, class_of(fault)) for row, (x, w, fault) in enumerate(shaded)
     ]
     picture.against = evidence.get("against")
     picture.mark = str(evidence.get("mark") or picture.mark)

@@ -15,7 +15,6 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.node_role_timeline import class_of
 from planc_runtime.report.plain_text import format_value
-from planc_runtime.results.fault_selection import label_of
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary
 
 WIDTH, HEIGHT = 1000.0, 150.0
@@ -152,7 +151,7 @@ def _labelled(curves: Sequence[Curve]) -> list[Curve]:
 def _shade(fault: FaultSummary, length: float) -> Shade:
     end = length if fault.end is None else fault.end
     x = _x(fault.start, length)
-    return Shade(x, max(_x(end, length) - x, 2.0), class_of(fault), label_of(fault))
+    return Shade(x, max(_x(end, length) - x, 2.0), class_of(fault), fault.label)
 
 
 def _times(length: float) -> Iterator[tuple[float, str]]:

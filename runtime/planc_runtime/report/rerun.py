@@ -140,8 +140,7 @@ class Rerun:
             return True
         is_collected = run.extent is not None and test[0] in run.extent.plans
         omitted = {(row.plan, _case(row.test)) for row in run.did_not_run}
-        # Releases before 0.11.0 did not store the name of a test that they omitted.
-        return is_collected and test not in omitted and (self.changed != [] or not test[1])
+        return is_collected and test not in omitted and self.changed != []
 
     def _merge_manifests(
         self, run: RunReport, plans: Collection[str], unreached: list[OmittedScenario]

@@ -27,7 +27,6 @@ from planc_runtime.report.operation_columns import (
     read_columns,
 )
 from planc_runtime.results.failure_text import stories_of
-from planc_runtime.results.fault_selection import label_of
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -110,7 +109,7 @@ def _data(
             for lane in scenario_events.lanes
         ],
         "faults": [
-            fault.model_dump(mode="json") | {"family": class_of(fault), "label": label_of(fault)}
+            fault.model_dump(mode="json") | {"family": class_of(fault), "label": fault.label}
             for fault in summary.faults
         ],
         "moments": [

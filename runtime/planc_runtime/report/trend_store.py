@@ -18,6 +18,7 @@ from functools import cached_property
 from itertools import islice
 from pathlib import Path
 
+from planc_formats.migrations import upgrade_trends
 from planc_runtime.report.model import PlanReport
 from planc_runtime.report.run_measurements import (
     Key,
@@ -52,7 +53,6 @@ CREATE TABLE IF NOT EXISTS ways (
     "anew" INTEGER NOT NULL, seeds TEXT NOT NULL
 );
 """
-"""A run from an earlier release has no row in `ways` and is comparable under any conditions."""
 _STRETCH = re.compile(r"(?<=-)stretch [\d.e+]+$")
 """The stretch option at the end of a scenario's replay command."""
 _WRITABLE = "make the file and its folder writable"
@@ -127,6 +127,7 @@ def record_runs(
     try:
         with contextlib.closing(sqlite3.connect(reports / FILE, timeout=LOCK_TIMEOUT)) as db:
             _add(db, real, new_baseline, continued)
+            upgrade_trends(db)
             known = {plan.key: _trend(db, plan) for plan in real}
             return {plan.key: known.get(plan.key, Trend()) for plan in plans}
     except (sqlite3.Error, OSError, ValueError) as error:
@@ -247,15 +248,14 @@ def _seeds(plan: PlanReport) -> dict[str, str]:
 
 
 def _trend(db: sqlite3.Connection, plan: PlanReport) -> Trend:
-    """Read the runs that had the same backend and conditions as this one.
+    """Read the runs that had the same backend as this one, and the same or unknown conditions.
 
     A run with a planted bug is compared with healthy runs, but never serves as their baseline.
     """
     rows = db.execute(
-        """SELECT id, coalesce(planted, ''), "anew", coalesce(seeds, '{}'),"""
-        " at, verdict, passed, scenarios, wall FROM runs LEFT JOIN ways ON ways.run = id"
-        " WHERE plan = ? AND backend = ? AND (conditions IS NULL OR conditions = ?)"
-        " ORDER BY runs.rowid",
+        "SELECT id, planted, new_baseline, seeds, at, verdict, passed, scenarios, wall"
+        " FROM whole_runs WHERE plan = ? AND backend = ? AND (conditions IS NULL OR conditions = ?)"
+        " ORDER BY position",
         (plan.key, _backend(plan), _conditions(plan)),
     ).fetchall()
     stored = [
@@ -281,7 +281,7 @@ class _StoredRun:
     db: sqlite3.Connection
     id: str
     planted: str
-    new_baseline: bool | None
+    new_baseline: bool
     seeds: str
     run: Run
 

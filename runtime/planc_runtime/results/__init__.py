@@ -13,7 +13,7 @@
 | `scenario_coverage` | `coverage/lines.json` of a scenario |
 | `progress_messages` | the progress lines of a pytest session |
 
-`json_record.read_record` reads every JSON document and checks its version, and `verdict_rule`
-derives the verdict of a summary. This file imports nothing, so that a caller pays only for the
-modules that it uses.
+`json_record.read_record` reads every JSON document, checks its version and converts an old one.
+`verdict_rule` derives the verdict of a summary. This file imports nothing, so that a caller pays
+only for the modules that it uses.
 """

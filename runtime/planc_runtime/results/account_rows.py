@@ -1,7 +1,7 @@
 """The renderer of an account, for every check of the data and for every output.
 
 Its rows are an operation, the last right answer, the faults, the first wrong answer, and what the
-replicas finally hold. An account of an earlier release has only some of them.
+replicas finally hold. An account that is built from a counterexample has only some of them.
 """
 
 from __future__ import annotations

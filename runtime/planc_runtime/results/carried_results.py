@@ -6,6 +6,7 @@ from pathlib import Path
 
 from pydantic import Field
 
+from planc_formats.migrations import CARRIED_RESULTS
 from planc_runtime.results.json_record import Record, find_record
 from planc_runtime.results.manifest import CARRIED
 from planc_runtime.results.summary import ScenarioSummary
@@ -22,6 +23,8 @@ class CarriedResult(Record):
 
 
 class CarriedResults(Record):
+    migrations = CARRIED_RESULTS
+
     version: int = RUN
     results: list[CarriedResult]
 

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from planc_formats.migrations import EVENT_LINES, upgrade
 from planc_vocabulary.format_versions import EVENTS, require_known
 
 FILE_NAME = "events.jsonl"
@@ -40,8 +41,8 @@ class FaultEvent(Event):
     id: str
     phase: str
     """"start" or "end"."""
-    fault_kind: str | None
-    """For example "crash" or "slow_disk". The first release did not record it."""
+    fault_kind: str
+    """For example "crash" or "slow_disk"."""
     name: str
     targets: Sequence[str]
 
@@ -108,6 +109,7 @@ def _parse(line: str) -> Event:
     kind, t, get = values["kind"], float(values["t"]), values.get
     if "version" in values:
         require_known(FILE_NAME, values, EVENTS)
+    upgrade(values, EVENT_LINES)
     match kind:
         case "status":
             return StatusEvent(kind, t, get("node", ""), get("role"), get("fields"))
@@ -117,7 +119,7 @@ def _parse(line: str) -> Event:
                 t,
                 id=get("id", ""),
                 phase=get("phase", ""),
-                fault_kind=get("trouble"),
+                fault_kind=values["trouble"],
                 name=get("name", ""),
                 targets=tuple(get("targets") or ()),
             )

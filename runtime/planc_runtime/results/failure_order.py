@@ -43,9 +43,8 @@ def seen_at(failure: ExpectationSummary) -> float:
 
 
 def _watched_at(failure: ExpectationSummary) -> float | None:
-    if failure.kind is ResultKind.UNEXPECTED_EXIT:
-        # Earlier releases did not store the time.
-        return -inf if failure.at is None else failure.at - _DETECTION
+    if failure.kind is ResultKind.UNEXPECTED_EXIT and failure.at is not None:
+        return failure.at - _DETECTION
     if failure.kind is ResultKind.CRASH_LOOP:
         return failure.at
     moment: float | None = failure.data.get(VIOLATED_AT)

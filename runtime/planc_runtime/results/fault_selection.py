@@ -5,7 +5,6 @@ The selection goes by time and by what a kind of fault can do. It proves no caus
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Sequence
 from itertools import takewhile
 from math import inf
@@ -107,30 +106,21 @@ def for_story(faults: Iterable[FaultSummary]) -> list[StoryFault]:
     """Describe faults by their real nodes, and count the repetitions of each."""
     reported: dict[str, StoryFault] = {}
     for each in faults:
-        if same := reported.get(label_of(each)):
+        if same := reported.get(each.label):
             same.count, same.end = same.count + 1, each.end
         else:
-            reported[label_of(each)] = described(each)
+            reported[each.label] = described(each)
     return list(reported.values())
 
 
 def described(fault: FaultSummary) -> StoryFault:
     return StoryFault(
-        text=label_of(fault),
+        text=fault.label,
         start=fault.start,
         end=fault.end,
         leaders=fault.leaders,
         destroys=bool(_harm(fault)),
     )
-
-
-def label_of(fault: FaultSummary) -> str:
-    """Return a fault with its nodes, such as "crash n2"."""
-    if fault.applied:
-        return fault.applied
-    # Earlier releases stored only the statement, which may have a variable for its nodes.
-    is_named = set(fault.targets) <= set(re.findall(r"[\w.-]+", fault.name))
-    return fault.name + ("" if is_named else f" (on {', '.join(fault.targets)})")
 
 
 def _harm(fault: FaultSummary) -> int:

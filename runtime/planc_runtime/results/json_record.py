@@ -7,10 +7,11 @@ from __future__ import annotations
 import json
 from enum import StrEnum
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any, ClassVar, TypeVar
 
 from pydantic import BaseModel, ConfigDict, field_validator
 
+from planc_formats.migrations import Migrations, upgrade
 from planc_host.atomic_files import write_atomically
 from planc_runtime.interfaces.text_conversion import printable
 from planc_vocabulary.format_versions import require_known
@@ -27,6 +28,8 @@ class Record(BaseModel):
         # A process uses few of the record types, so each is compiled on first use.
         defer_build=True,
     )
+    migrations: ClassVar[Migrations] = {}
+    """The conversions of a file that has this record and comes from an earlier release."""
 
     @field_validator("*", mode="before")
     @classmethod
@@ -38,12 +41,13 @@ R = TypeVar("R", bound=Record)
 
 
 def read_record(path: Path, kind: type[R], version: int) -> R:
-    """Read a record of any format version up to `version`.
+    """Read a record of any format version up to `version`, and convert it into today's shape.
 
-    Raises OSError, TooNew for a later version, and ValueError for a malformed file.
+    Raises OSError, UnsupportedVersion for a later version, and ValueError for a malformed file.
     """
     document = json.loads(path.read_text(encoding="utf-8"))
     require_known(path.name, document, version)
+    upgrade(document, kind.migrations)
     return kind.model_validate(document)
 
 

@@ -1,4 +1,4 @@
-"""Reader for the `coverage.xml` of plans, as this and every earlier release has written it."""
+"""Reader for the `coverage.xml` of plans."""
 
 from __future__ import annotations
 

@@ -16,6 +16,7 @@ from typing import Any
 
 from pydantic import Field
 
+from planc_formats.migrations import MANIFESTS
 from planc_host.atomic_files import remove_tree, write_atomically
 from planc_runtime.results import quality_gate_results
 from planc_runtime.results.json_record import Record, find_record, write_record
@@ -66,7 +67,7 @@ class OmittedScenario(Record):
     plan: str
     title: str
     test: str = ""
-    """The name of its test, with the case. Releases before 0.11.0 did not store it."""
+    """The name of its test, with the case."""
     line: str = ""
     plan_title: str = ""
     source: str = ""
@@ -133,6 +134,8 @@ class Job(Record):
 
 
 class RunManifest(Record):
+    migrations = MANIFESTS
+
     version: int = RUN
     plans: list[str] = Field(default_factory=list)
     """The keys of the plans of the run."""

@@ -87,7 +87,7 @@ class ScenarioCoverage(Record):
     by_commands: set[str] = Field(default_factory=set)
     """The files that commands loaded, such as those of `exec` steps, and no node did."""
     by_service: dict[str, set[str]] = Field(default_factory=dict)
-    """The files of each service. It is empty for simulations and earlier releases."""
+    """The files of each service. It is empty if no data names its service."""
     go_packages: list[str] = Field(default_factory=list)
     """The main packages of the nodes' Go programs, with or without counters."""
     omissions: list[Omission] = Field(default_factory=list)

@@ -1,7 +1,7 @@
 """Builder of a failure's story from its stored result.
 
-It needs no history and no logs, so it also serves the results of earlier releases. The engine adds
-what only a run knows in `engine.summary.story_details`.
+It needs no history and no logs. The engine adds what only a run knows in
+`engine.summary.story_details`.
 """
 
 from __future__ import annotations
@@ -211,7 +211,7 @@ def stories_of_differences(block: ExpectationSummary) -> list[Story]:
 
 
 def _race(location: str, measured: str, data: Mapping[str, Any]) -> Story:
-    requests, *statements, responses = data.get("telling") or data["side_by_side"]
+    requests, *statements, responses = data["telling"]
     letters = ("A: ", "B: ") if len(requests) > 1 else ("",)
     return Story(
         line=location,

@@ -15,6 +15,7 @@ from typing import Any, Literal
 
 from pydantic import Field
 
+from planc_formats.migrations import SUMMARIES
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import Exchange
@@ -28,7 +29,7 @@ from planc_vocabulary.additions import Added, describe_added
 from planc_vocabulary.excuses import Excused
 from planc_vocabulary.format_versions import SUMMARY
 from planc_vocabulary.implied_checks import NO_EXIT
-from planc_vocabulary.result_kinds import LATE, LOST, ResultKind, Routine
+from planc_vocabulary.result_kinds import LOST, ResultKind, Routine
 from planc_vocabulary.rolled_back import FLUSH, RolledBack, describe_changes
 from planc_vocabulary.scenario_runs import Run
 
@@ -157,6 +158,11 @@ class FaultSummary(Record):
     incident: tuple[str, int] | None = None
     """The `fault` block that injected it, and the number of faults before that block."""
 
+    @property
+    def label(self) -> str:
+        """The fault with its nodes, or its statement if it was not applied."""
+        return self.applied or self.name
+
     def describe_rollback(self) -> list[str]:
         """Return one sentence for each node on which a power cut undid changes."""
         return [
@@ -173,7 +179,7 @@ class ExitSummary(Record):
     at: float
     """The time at which it was detected, in seconds on the controller's clock."""
     started: float | None = None
-    """The time at which that incarnation was started. Earlier releases did not store it."""
+    """The time at which that incarnation was started, if it is known."""
     status: int | None = None
     """The exit status, or the negated number of a signal."""
     cause: str = ""
@@ -274,8 +280,9 @@ class DiscardedRun(Record):
 
 
 class ScenarioSummary(Record):
-    version: int = 1
-    """The format version. Files of the first release have none."""
+    migrations = SUMMARIES
+
+    version: int = SUMMARY
     plan: str
     """The key of the plan, which is its folder in the report directory: "consensus/first"."""
     plan_title: str = ""
@@ -503,44 +510,9 @@ class ScenarioSummary(Record):
     @classmethod
     def read(cls, folder: Path) -> ScenarioSummary:
         """Read the summary in a folder. Raises OSError, or ValueError if it is malformed."""
-        return _with_kinds(read_record(folder / FILE_NAME, cls, SUMMARY))
+        return read_record(folder / FILE_NAME, cls, SUMMARY)
 
     @classmethod
     def find(cls, folder: Path) -> ScenarioSummary | None:
         """Read the summary in a folder, or return None if there is no readable one."""
-        found = find_record(folder / FILE_NAME, cls, SUMMARY)
-        return found and _with_kinds(found)
-
-
-def _with_kinds(summary: ScenarioSummary) -> ScenarioSummary:
-    """Derive the kinds that releases up to 0.5 did not store. No other code reads a message.
-
-    The texts here are those of the old files, and must not follow changes to today's messages. Old
-    reasons were joined into one sentence, so they become one reason of an unknown kind.
-    """
-    for fault in summary.faults:
-        fault.kind = fault.kind or fault.name.partition(" ")[0]
-    if "reasons" in summary.model_fields_set:
-        return summary
-    if summary.verdict is ScenarioVerdict.INCONCLUSIVE:
-        summary.reasons = [Reason(kind=ResultKind.UNKNOWN, text=summary.because)]
-    implicit = {
-        "the run stays within its budget": ResultKind.RUNAWAY,
-        "no node ends by itself": ResultKind.UNEXPECTED_EXIT,
-        "no node is in a crash loop": ResultKind.CRASH_LOOP,
-    }
-    for each in summary.expectations:
-        if each.text in implicit:
-            each.kind = implicit[each.text]
-        elif each.concern is Concern.STEP and each.measured.startswith("aborted at "):
-            each.kind = ResultKind.ABORTED
-        elif each.concern is Concern.STEP:
-            is_python = each.measured.startswith("python ")
-            each.kind = ResultKind.USER_CODE if is_python else ResultKind.STEP
-        elif "untested" in each.data:
-            each.kind = ResultKind.VACUOUS
-        elif "true_after" in each.data:
-            each.kind, each.symptom = ResultKind.MISSED_DEADLINE, LATE
-        elif each.result is not Result.PASSED:
-            each.kind = ResultKind.UNKNOWN
-    return summary
+        return find_record(folder / FILE_NAME, cls, SUMMARY)

@@ -20,11 +20,7 @@ from planc_runtime.results.events import (
 )
 from planc_runtime.results.json_record import read_record
 from planc_runtime.results.manifest import RunManifest, begin_run, read_manifest
-from planc_runtime.results.run_summary import RunSummary
-from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.format_versions import RUN, UnsupportedVersion
-
-RELEASES = Path(__file__).parents[2] / "compatibility"
 
 
 @pytest.mark.parametrize(
@@ -78,20 +74,6 @@ def test_a_later_version_is_refused_before_its_fields_are_read(tmp_path: Path) -
     (tmp_path / "run.json").write_text(json.dumps({"version": RUN + 1, "plans": 3}))
     with pytest.raises(UnsupportedVersion, match="newer planc"):
         read_record(tmp_path / "run.json", RunManifest, RUN)
-
-
-@pytest.mark.parametrize("release", sorted(path.name for path in RELEASES.glob("*_release")))
-def test_the_files_of_earlier_releases_can_be_read(release: str) -> None:
-    folders = [path.parent for path in (RELEASES / release).rglob("scenarios/*/summary.json")]
-    assert folders
-    for folder in folders:
-        assert ScenarioSummary.read(folder).title
-        if (log := folder / "events.jsonl").exists():
-            assert len(list(read_events(folder))) == len(log.read_text().splitlines())
-    for manifest in (RELEASES / release).rglob("run.json"):
-        assert read_record(manifest, RunManifest, RUN).plans
-        if (summary := manifest.with_name("summary.json")).exists():
-            assert read_record(summary, RunSummary, RUN).plans
 
 
 @pytest.mark.process

@@ -70,10 +70,7 @@ def _evaluate(name: str, coverage: Coverage, share: float) -> Gate:
 def _causes(coverage: Coverage) -> Iterator[str]:
     files = coverage.files
     if unloaded := sum(len(files[path].lines) for path in coverage.unloaded):
-        yield (
-            f"{unloaded:,} lines are in files that no node loaded; earlier releases "
-            "left them out, so the lower figure is a corrected result"
-        )
+        yield f"{unloaded:,} lines are in files that no node loaded"
     incomplete = [path for path, file in files.items() if file.hit != file.lines]
     incomplete.sort(key=lambda path: len(files[path].hit) - len(files[path].lines))
     for path in incomplete[:_WORST]:

@@ -14,6 +14,7 @@ from planc.errors import UsageError
 from planc.optional.hunt.corpus_progress import Progress
 from planc.optional.hunt.schedules.state_coverage import StateCoverage
 from planc.optional.hunt.stats import HuntStats
+from planc_formats.migrations import CORPORA, upgrade
 from planc_host.atomic_files import write_atomically
 from planc_vocabulary.simulator_versions import CURRENT
 
@@ -74,6 +75,7 @@ class Corpus:
             entry = json.loads(path.read_text(encoding="utf-8"))
             if entry["version"] > _VERSION:
                 raise UsageError(f"`{path}` was written by a newer planc", "update planc")
+            upgrade(entry, CORPORA)
             self._accumulate(entry)
         except (OSError, ValueError, KeyError, TypeError) as error:
             raise UsageError(
@@ -83,12 +85,11 @@ class Corpus:
     def _accumulate(self, entry: dict[str, Any]) -> None:
         rows = entry[_INJECTIONS_KEY]
         injections = Counter({(str(kind), str(role)): int(count) for kind, role, count in rows})
-        coverage = StateCoverage(injections, Counter(entry["roles"]), set(entry.get("states", ())))
+        coverage = StateCoverage(injections, Counter(entry["roles"]), set(entry["states"]))
         self.seeds.add(int(entry["seed"]))
         self.runs += int(entry["runs"])
         self.simulated_seconds += float(entry["simulated"])
         self.hunts += 1
-        if "passed" in entry:
-            backend, bug = entry["target"]
-            self._results.append((int(entry["number"]), (backend, bug), dict(entry["passed"])))
+        backend, bug = entry["target"]
+        self._results.append((int(entry["number"]), (backend, bug), dict(entry["passed"])))
         self.coverage.add(coverage)

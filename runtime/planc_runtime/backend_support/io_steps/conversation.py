@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from planc_runtime.backend_support.io_steps.attempt import MAX_CONTENT, Attempt
 from planc_runtime.backend_support.io_steps.requests import Reader, reader_for
-from planc_runtime.backend_support.io_steps.sql_labels import Label
 from planc_runtime.interfaces.io_steps import TLS_DATA, UNKNOWN_DATA
 from planc_vocabulary.io_steps import Verb
 
@@ -67,6 +66,5 @@ class Conversation:
             self._reader.reply(data)
 
     def _texts(self) -> tuple[str, ...]:
-        names = [*map(str, self._names)] or [UNKNOWN_DATA]
-        former = [each.former if isinstance(each, Label) else each for each in self._names] or names
-        return tuple(dict.fromkeys(["+".join(names), *names, "+".join(former), *former]))
+        names = self._names or [UNKNOWN_DATA]
+        return tuple(dict.fromkeys(["+".join(names), *names]))

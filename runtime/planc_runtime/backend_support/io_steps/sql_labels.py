@@ -19,27 +19,16 @@ _FROM_OF_EXPRESSION = re.compile(
 )
 _WRITE = r"\s*+(?=(?:insert|update|delete|merge)\s++[^(])"
 _MAIN_WRITE, _INNER_WRITE = re.compile(rf"\){_WRITE}", re.I), re.compile(rf"\({_WRITE}", re.I)
-_WORD_AFTER_KEYWORD = re.compile(r'\b(?:into|from|update)\s+(?:"?\w+"?\.)?"?(\w+)', re.I)
-
-
-class Label(str):
-    """The label of a statement, with the one by which plans of 0.5.0 name it: `WITH orders`."""
-
-    former: str
 
 
 def labels(sql: str, dialect: Dialect) -> list[str]:
     return [label for each in statements(sql, dialect) if (label := label_of(each))]
 
 
-def label_of(statement: Sequence[Token]) -> Label | None:
+def label_of(statement: Sequence[Token]) -> str | None:
     code = "".join(map(_placeholder, statement))
-    text = _label(_FROM_OF_EXPRESSION.sub(" ", code))
-    if not (text and (verb := _VERB.search(code))):
-        return None
-    label, word = Label(text[:MAX_NAME]), _WORD_AFTER_KEYWORD.search(code)
-    label.former = (verb[0].upper() + (f" {word[1]}" if word else ""))[:MAX_NAME]
-    return label
+    label = _label(_FROM_OF_EXPRESSION.sub(" ", code))
+    return label and label[:MAX_NAME]
 
 
 def _placeholder(token: Token) -> str:

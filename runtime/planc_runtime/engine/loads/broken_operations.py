@@ -21,7 +21,6 @@ from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass, in_plai
 from planc_runtime.plan.excerpts import excerpt
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.plan.value_formatting import show
-from planc_runtime.results.fault_selection import label_of
 from planc_runtime.results.summary import FaultSummary
 from planc_vocabulary.additions import Added
 
@@ -102,7 +101,7 @@ async def _read_again(broken: Unproven, clients: ClientFactory) -> str:
 
 
 def _named(faults: Sequence[FaultSummary]) -> str:
-    return ", ".join(dict.fromkeys(f"`{label_of(each)}`" for each in faults))
+    return ", ".join(dict.fromkeys(f"`{each.label}`" for each in faults))
 
 
 def _most_telling(broken: Sequence[Unproven]) -> Unproven:

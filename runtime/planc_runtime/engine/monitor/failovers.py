@@ -35,7 +35,7 @@ class Failovers:
 def _remark_on(fault: ActiveFault) -> str:
     record = fault.record
     text = (
-        f"no new leader served after `{record.applied or record.name}` at {record.start:.1f} s, "
+        f"no new leader served after `{record.label}` at {record.start:.1f} s, "
         "so the checks of the data saw no failover"
     )
     # Followers that still hear their leader rightly elect no other.

@@ -49,7 +49,7 @@ def describe_sequel(
     if silent := sorted({e.display_node for e in unserved if e.display_node} - answering):
         text += f", and {', '.join(silent)} did not even answer"
     if back < inf:
-        text += f"; it served again only after `{restarts[0].applied or restarts[0].name}`"
+        text += f"; it served again only after `{restarts[0].label}`"
     if not answering:
         text += "; the nodes seem to hang, which may not need the fault"
     return text

@@ -2,7 +2,6 @@
 
 import pytest
 
-from planc_runtime.backend_support.io_steps.conversation import Conversation
 from planc_runtime.backend_support.io_steps.sql_labels import labels
 from planc_vocabulary.sql_errors import Dialect
 
@@ -25,21 +24,3 @@ MYSQL, POSTGRES = Dialect.MYSQL, Dialect.POSTGRES
 )
 def test_a_statement_is_named_by_what_it_does(dialect, sql: str, expected: str) -> None:
     assert ",".join(labels(sql, dialect)) == expected
-
-
-@pytest.mark.parametrize(
-    ("sql", "label", "former"),
-    [
-        ("WITH a AS (SELECT * FROM b) INSERT INTO t SELECT * FROM a", "INSERT t", "WITH b"),
-        ("BEGIN; UPDATE ONLY t SET n = 1", "BEGIN+UPDATE t", "BEGIN+UPDATE ONLY"),
-        ("SELECT extract(epoch FROM at) FROM t", "SELECT t", "SELECT at"),
-    ],
-)
-def test_a_step_also_has_the_label_of_earlier_releases(sql, label, former):
-    conversation = Conversation("db", accepted=False)
-    conversation.send(b"\0\0\0\x08\0\x03\0\0")
-
-    step = conversation.send(b"Q" + (len(sql) + 5).to_bytes(4) + sql.encode() + b"\0")
-
-    assert step.texts[0] == label
-    assert former in step.texts

@@ -13,7 +13,7 @@ from planc.execution.impact.line_coverage_store import read_coverage_data
 from planc.execution.impact.work_tree import WorkTree
 from planc.project.project import CompiledPlan, CompiledScenario
 from planc_formats.git_blob_hashes import blob_hash
-from planc_runtime.report import find_uninstrumented, read_unconverted
+from planc_runtime.report import convert_go_counters, find_uninstrumented
 from planc_runtime.results.line_coverage import (
     OTHER_FILES,
     read_line_coverage,
@@ -25,7 +25,7 @@ from planc_runtime.results.summary import ScenarioSummary
 _ANALYZED = (".py", ".go")
 """The languages whose functions planc can find."""
 _DATA = (".coverage.*", "nodes/*/.coverage.*", "go/*")
-"""The data of the languages' own tools. Releases up to 0.5 wrote nothing else."""
+"""The data of the languages' own tools."""
 
 
 @dataclass(frozen=True)
@@ -75,23 +75,13 @@ def read_coverage(tree: WorkTree, reports: Path, keys: Iterable[str]) -> Project
                 result.stale.add(path)
             coverage = FileCoverage(lines, source, partial(_was_called, called, name))
             result.files.setdefault(path, []).append(coverage)
-        _add_unconverted_go(result, tree, folder)
+        for path, lines, is_stale in convert_go_counters(folder, tree.root):
+            result.files.setdefault(path, []).append(FileCoverage(lines, tree.data(path)))
+            if is_stale:
+                result.stale.add(path)
     if any(path.endswith(".go") for path in result.files):
         result.uninstrumented = find_uninstrumented(folders, tree.root)
     return result
-
-
-def _add_unconverted_go(result: ProjectCoverage, tree: WorkTree, plan: Path) -> None:
-    """Add the Go counters of releases up to 0.5, whose coverage.xml has only Python."""
-    counters = list(plan.glob("scenarios/*/coverage/go/covcounters.*"))
-    if counters:
-        for record in read_unconverted(plan, tree.root):
-            for path in (each for each in record.files if each.endswith(".go")):
-                lines = {line: line in record.files[path].hit for line in record.files[path].lines}
-                result.files.setdefault(path, []).append(FileCoverage(lines, tree.data(path)))
-                # Those releases did not record the version of the source.
-                if (tree.root / path).stat().st_mtime > counters[0].stat().st_mtime:
-                    result.stale.add(path)
 
 
 def unmeasured_scenarios(

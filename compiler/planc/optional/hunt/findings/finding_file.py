@@ -22,7 +22,6 @@ from planc.optional.hunt.findings.finding_text import ScenarioPlan, can_join, fi
 from planc.optional.hunt.findings.finding_titles import as_title, occasion_of, promise_of
 from planc.optional.hunt.plans.plan_printer import FINDING_TITLE_PREFIX, print_plan
 from planc.optional.hunt.trials.trial import Episode, PlanFile
-from planc.optional.hunt.trials.trial_result import TrialViolation
 from planc_host.text_sanitizer import strip_escapes
 from planc_runtime.results.failure_text import row_lines
 from planc_vocabulary.failure_rates import FailureRate
@@ -234,7 +233,7 @@ class FindingFile:
             remarks.append(_TIMED)
         lead, violation = part[0], part[0].failure.violation
         heading = [
-            *_wrap(f"{headline(violation)} {violation.measured}"),
+            *_wrap(f"`{violation.text}` did not hold: {violation.measured}"),
             *row_lines(violation.evidence, _COMMENT_WIDTH),
             *_wrap(*lead.details, *remarks),
             "",
@@ -266,11 +265,6 @@ def _comments_on(scenario: Scenario, part: Sequence[Scenario]) -> Iterator[str]:
     if scenario.has_passed:
         yield _UNRELIABLE
     yield from signature_comments.scenario_lines(scenario.signature, part[0].signature)
-
-
-def headline(violation: TrialViolation) -> str:
-    """Return the start of a finding's comment. It identifies the findings without a signature."""
-    return f"`{violation.text}` did not hold:"
 
 
 def _wrap(*lines: str) -> Iterator[str]:

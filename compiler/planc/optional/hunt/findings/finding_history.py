@@ -12,20 +12,21 @@ from planc.optional.hunt.findings.failure_signature import (
     Symptom,
     is_exit,
     kinds_in,
-    steps_in,
 )
-from planc.optional.hunt.findings.finding_file import headline
 from planc.optional.hunt.findings.finding_store import FindingStore
 from planc.optional.hunt.findings.finding_text import literal, with_one_scenario
 from planc.optional.hunt.findings.signature_comments import read_signature
+from planc.optional.hunt.findings.signature_migration import (
+    derived_kinds,
+    derived_signature,
+    signature_in_json,
+)
 from planc.optional.hunt.plans.syntax_node_helpers import words_in
 from planc.optional.hunt.scenarios.base_scenario import BaseScenario
 from planc.optional.hunt.trials.trial import PlanFile
 from planc.optional.hunt.trials.trial_result import TrialViolation
 from planc.syntax import nodes as n
-from planc.syntax.printer import SyntaxPrinter
 from planc.syntax.traversal import walk, with_fields
-from planc_host import bundled_libraries
 from planc_vocabulary.faults import HEALING_FAULTS
 from planc_vocabulary.hunt_faults import HUNT_ADVISORY
 from planc_vocabulary.result_kinds import ResultKind
@@ -40,7 +41,7 @@ class EarlierScenario:
     tree: n.File
     node: n.Scenario
     signature: Signature | None
-    """None in the files of releases that recorded none. They have one scenario each."""
+    """None if no scenario of its file has one."""
     refuted: set[Symptom] = field(default_factory=set)
     """The symptoms that its replay did not have."""
     confirmed: set[Symptom] = field(default_factory=set)
@@ -58,19 +59,16 @@ class EarlierScenario:
 
     @property
     def kinds(self) -> tuple[str, ...]:
-        if self.signature is not None:
-            return self.signature.cause.kinds
-        triggered = tuple(e for e in walk(self.node) if isinstance(e, n.Fault) and e.trigger)
-        return kinds_in(triggered or self.node)
+        return self.signature.cause.kinds if self.signature else derived_kinds(self.node)
+
+    def _signature_for(self, failure: Failure) -> Signature:
+        return self.signature or derived_signature(self.file, self.tree, self.node, failure)
 
     def has_symptom_of(self, failure: Failure) -> bool:
         if failure.symptom in self.refuted:
             return False
-        if self.signature is None:
-            violations = (failure.violation, *failure.others)
-            return self._uses_services_of(failure.trial.base) and any(map(self._quotes, violations))
-        has_services = self.signature.services == failure.signature.services
-        return has_services and failure.symptom in self.signature.symptoms
+        own = self._signature_for(failure)
+        return own.services == failure.signature.services and failure.symptom in own.symptoms
 
     def explains(self, failure: Failure) -> bool:
         if not self._may_explain(failure):
@@ -79,23 +77,14 @@ class EarlierScenario:
         is_excused = not failure.signature.cause.place and self.known_bug(failure)
         if is_excused and self._faults(failure) and not self._has_faults_within(failure):
             return False
-        if self.signature is not None:
-            return self.signature.covers(failure.signature)
-        cause, base = failure.signature.cause, failure.trial.base
-        if not (self.kinds and cause.place):
-            return set(self.kinds) <= set(cause.kinds)
-        steps = set(steps_in(self.node, SyntaxPrinter({self.file.path: self.file.text})))
-        if steps or failure.culprit.episode is None:
-            return cause.place in steps
-        faults = tuple(each.statements for each in failure.culprit.schedule)
-        return _faults_by_cluster(self.node, base) <= _faults_by_cluster(faults, base)
+        return self._signature_for(failure).covers(failure.signature)
 
     def probably_explains(self, failure: Failure) -> bool:
         """Return whether this is a known bug, and a failure has the same or harsher faults."""
         if not (self._may_explain(failure) and self.known_bug(failure) and self._faults(failure)):
             return False
         symptoms = set(failure.signature.symptoms)
-        has_symptoms = self.signature is None or symptoms <= set(self.signature.symptoms)
+        has_symptoms = symptoms <= set(self._signature_for(failure).symptoms)
         return has_symptoms and self._has_faults_within(failure)
 
     def _may_explain(self, failure: Failure) -> bool:
@@ -149,23 +138,13 @@ class EarlierScenario:
             for check, each in zip(checks, statements, strict=True)
             if (mark := getattr(each, "xfail", None))
         ]
-        # The file of an earlier release has only the first of the checks that fail on one history.
+        # A file need not have all the checks that fail on one history.
         violations = [failure.violation, *(e for e in failure.of_history if e.check in checks)]
         reasons = [
             next((reason for check, reason in marks if _is_about(check, each, failure)), "")
             for each in violations
         ]
         return reasons[0] if all(reasons) else ""
-
-    def _uses_services_of(self, base: BaseScenario) -> bool:
-        libraries = {bundled_libraries.written(use.path) for use in base.uses[:1]} - {base.plan}
-        used = {literal(each.path) for each in self.tree.declarations if isinstance(each, n.Use)}
-        return libraries <= used or base.plan in used
-
-    def _quotes(self, violation: TrialViolation) -> bool:
-        # The comment is wrapped at arbitrary points, so white space is ignored.
-        comments = "".join(each.text.removeprefix("#") for each in self.tree.comments)
-        return "".join(comments.split()).startswith("".join(headline(violation).split()))
 
 
 class History:
@@ -191,7 +170,8 @@ def _scenarios_in(file: PlanFile, tree: n.File) -> list[EarlierScenario]:
     heading, scenarios = comments(0, start), []
     for node in tree.declarations:
         if isinstance(node, n.Scenario):
-            signature = read_signature(comments(start, node.span.end), heading)
+            own = comments(start, node.span.end)
+            signature = read_signature(own, heading) or signature_in_json(own)
             scenarios.append(EarlierScenario(file, tree, node, signature))
         start = node.span.end
     # A scenario that the user has added has no signature, and explains nothing.
@@ -220,13 +200,3 @@ def _faults_with_clusters(statements: object, base: BaseScenario) -> Iterator[tu
         for model in models:
             if len(models) == 1 or words & {model.cluster.rpartition(".")[2], *model.nodes}:
                 yield fault, model.cluster
-
-
-def _faults_by_cluster(statements: object, base: BaseScenario) -> set[tuple[str, str]]:
-    return {
-        (fault.kind, model.cluster)
-        for fault in walk(statements)
-        if isinstance(fault, n.Fault) and fault.kind not in HEALING_FAULTS
-        for model in base.fault_models
-        if words_in(fault) & {model.cluster.rpartition(".")[2], *model.nodes}
-    }

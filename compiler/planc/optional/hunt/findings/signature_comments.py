@@ -12,16 +12,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
-
-from pydantic import TypeAdapter, ValidationError
 
 from planc.optional.hunt.findings.failure_signature import Cause, Signature, Symptom
 
 _SERVICE, _SYMPTOM, _CAUSE = "Service", "Symptom", "Cause"
 _ANY_TIME, _NO_FAULT = "faults at any time", "the load alone"
-_JSON_PREFIX = "# For later hunts: "
-"""Release 0.7.0 wrote each signature as JSON."""
 _ESCAPE = re.compile(r"\\u\{([0-9a-f]{1,5}|10[0-9a-f]{4})\}")
 
 
@@ -51,11 +46,6 @@ def read_signature(comments: Sequence[str], heading: Sequence[str]) -> Signature
             place = "" if cause[_CAUSE] in (_ANY_TIME, _NO_FAULT) else cause[_CAUSE]
             kinds = tuple(cause.get("faults", "").split())
             return Signature(services, symptoms, Cause(kinds, place, cause.get("during", "")))
-    for text in (each for each in reversed(comments) if each.startswith(_JSON_PREFIX)):
-        with suppress(ValidationError):
-            signature = TypeAdapter(Signature).validate_json(text.removeprefix(_JSON_PREFIX))
-            if signature.symptoms:
-                return signature
     return None
 
 

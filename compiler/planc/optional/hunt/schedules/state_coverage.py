@@ -70,7 +70,7 @@ def measure_coverage(events: Iterable[Event]) -> StateCoverage:
                     coverage.states.add(
                         " ".join([*sorted(roles.values()), "differ in", *differing])
                     )
-            case FaultEvent(phase="start", fault_kind=str(kind), targets=[_, *_] as targets):
+            case FaultEvent(phase="start", fault_kind=kind, targets=[_, *_] as targets):
                 coverage.injections.update((kind, roles.get(node, NO_ROLE)) for node in targets)
                 active[event.id] = kind
                 coverage.states.add(

@@ -11,6 +11,7 @@ from collections.abc import Callable, Container, Iterable
 from dataclasses import dataclass, field
 
 from planc.optional.init.printing.merging.plan_items import Author, Item
+from planc_formats.migrations import upgrade_checksums
 
 _HEADER = "# Checksums by which `planc init` recognizes your edits of the plan. Commit this file."
 
@@ -46,14 +47,11 @@ class Checksums:
     def read(cls, text: str) -> Checksums:
         """Other lines are ignored, so a file with the marks of a merge conflict is still valid."""
         found = cls()
-        for kind, *values in filter(None, map(str.split, text.splitlines())):
+        for kind, *values in filter(None, map(str.split, upgrade_checksums(text).splitlines())):
             if kind == "init":
                 found.written.update(values)
             elif kind == "offered":
                 found.offered.update(values)
-            elif kind == "unknown":
-                # An earlier release has extended a plan without checksums, so edits do not show.
-                return cls()
         return found
 
     def attribute(self, declarations: Iterable[Item]) -> None:

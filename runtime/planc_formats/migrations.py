@@ -1,0 +1,174 @@
+"""Conversion of the files that earlier releases have stored into today's shape.
+
+A reader converts a file in memory, and never rewrites it. No other code tests for an old shape.
+Each function is named after a format and a version. Releases have added fields without raising the
+version, so the function of the current version adds those fields where they are missing.
+
+The texts here are those of the old files, and must not follow changes to today's messages.
+Histories and baselines need no conversion: every field that they have gained is optional.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    import sqlite3
+
+Document = dict[str, Any]
+Migrations = Mapping[int, Callable[[Document], None]]
+"""The function that completes a document, for each version of one format."""
+
+
+def upgrade(document: Any, migrations: Migrations) -> None:
+    """Apply the functions of a document's version and of all later ones, in place.
+
+    Raises ValueError if the document has the shape of no release.
+    """
+    try:
+        for version, migrate in migrations.items():
+            if document.get("version", 1) <= version:
+                migrate(document)
+    except (AttributeError, KeyError, TypeError) as error:
+        raise ValueError(f"the file is malformed: {error!r}") from error
+
+
+# --- summary.json of a scenario ---
+
+_IMPLICIT_KINDS = {
+    "the run stays within its budget": "runaway",
+    "no node ends by itself": "unexpected_exit",
+    "no node is in a crash loop": "crash_loop",
+}
+
+
+def _summary_1(summary: Document) -> None:
+    for fault in summary.get("faults", ()):
+        fault["kind"] = fault.get("kind") or _first_word(fault["name"])
+
+
+def _summary_2(summary: Document) -> None:
+    if "reasons" not in summary:
+        _add_kinds(summary)
+    for fault in summary.get("faults", ()):
+        if "applied" not in fault:
+            fault["applied"] = _with_targets(fault["name"], fault.get("targets", []))
+    results = summary.get("expectations", [])
+    for result in results:
+        if result.get("kind") == "race":
+            result["data"].setdefault("telling", result["data"].get("side_by_side"))
+    # Without its time, an exit cannot be put among the other failures. It explains them best.
+    results.sort(key=lambda each: each.get("kind") != "unexpected_exit" or "at" in each)
+
+
+def _add_kinds(summary: Document) -> None:
+    """Derive the kinds that releases up to 0.5 did not store.
+
+    Their reasons were joined into one sentence, which becomes one reason of an unknown kind.
+    """
+    if summary.get("verdict") == "inconclusive":
+        summary["reasons"] = [{"kind": "unknown", "text": summary.get("because", "")}]
+    for result in summary.get("expectations", ()):
+        measured, data = result.get("measured", ""), result.get("data", {})
+        is_step = result.get("concern") == "step"
+        if result["text"] in _IMPLICIT_KINDS:
+            result["kind"] = _IMPLICIT_KINDS[result["text"]]
+        elif is_step and measured.startswith("aborted at "):
+            result["kind"] = "aborted"
+        elif is_step:
+            result["kind"] = "user_code" if measured.startswith("python ") else "step"
+        elif "untested" in data:
+            result["kind"] = "vacuous"
+        elif "true_after" in data:
+            result.update(kind="missed_deadline", symptom="late")
+        elif result["result"] != "passed":
+            result["kind"] = "unknown"
+
+
+def _with_targets(statement: str, targets: list[str]) -> str:
+    """Add the nodes of a fault to its statement, which may have a variable in their place."""
+    is_named = set(targets) <= set(re.findall(r"[\w.-]+", statement))
+    return statement if is_named else f"{statement} (on {', '.join(targets)})"
+
+
+def _first_word(statement: str) -> str:
+    return statement.partition(" ")[0]
+
+
+SUMMARIES: Migrations = {1: _summary_1, 2: _summary_2}
+
+
+# --- events.jsonl ---
+
+
+def _event_1(event: Document) -> None:
+    """Only the first line of a log has a version, so this applies to every event."""
+    if event["kind"] == "fault":
+        event.setdefault("trouble", _first_word(event.get("name", "")))
+
+
+EVENT_LINES: Migrations = {1: _event_1}
+
+
+# --- run.json and carried.json ---
+
+
+def _manifest_1(manifest: Document) -> None:
+    for row in manifest.get("did_not_run", ()):
+        if "test" not in row and row.get("folders"):
+            row["test"] = _test_of(row["folders"][0])
+
+
+def _test_of(folder: str) -> str:
+    """Return the test whose results a folder has: `test_x[case]` for `scenarios/test_x-case`."""
+    name = folder.rpartition("/")[2].partition("+")[0]
+    function, _, case = name.partition("-")
+    return f"{function}[{case}]" if case else function
+
+
+def _carried_1(carried: Document) -> None:
+    for result in carried["results"]:
+        upgrade(result["summary"], SUMMARIES)
+
+
+MANIFESTS: Migrations = {1: _manifest_1}
+CARRIED_RESULTS: Migrations = {1: _carried_1}
+
+
+# --- the corpus of a hunt ---
+
+
+def _corpus_1(hunt: Document) -> None:
+    hunt.setdefault("states", [])
+    if "passed" not in hunt:
+        hunt.update(number=0, target=["", ""], passed={})
+
+
+CORPORA: Migrations = {1: _corpus_1}
+
+
+# --- trends.sqlite ---
+
+
+def upgrade_trends(database: sqlite3.Connection) -> None:
+    """Create the temporary view `whole_runs`, which joins each run with its row of `ways`.
+
+    A run of version 1 has no such row. Its `conditions` are NULL, which means unknown.
+    """
+    database.execute(
+        """CREATE TEMP VIEW whole_runs AS
+        SELECT runs.rowid AS position, runs.*, conditions, coalesce(planted, '') AS planted,
+            coalesce("anew", 0) AS new_baseline, coalesce(seeds, '{}') AS seeds
+        FROM runs LEFT JOIN ways ON ways.run = id"""
+    )
+
+
+# --- the `.sum` file of a learned plan ---
+
+
+def upgrade_checksums(text: str) -> str:
+    """Drop the checksums of a plan that had none before it was extended, and so hides edits."""
+    is_incomplete = any(line.split()[:1] == ["unknown"] for line in text.splitlines())
+    return "" if is_incomplete else text
