@@ -1,5 +1,1 @@
 """Compiler and command-line tool for `.plan` files."""
-
-from planc import aliases
-
-aliases.install()

@@ -6,7 +6,3 @@ imports no other planc package, so both sides can import it.
 
 Every command imports this module, so it must not import its submodules.
 """
-
-from planc_vocabulary import aliases
-
-aliases.install()

@@ -9,6 +9,7 @@ misreading it.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from shlex import quote
 from typing import Any
 
 HISTORY = 2
@@ -32,13 +33,7 @@ TRENDS = 2
 BASELINE = 2
 """A file in `.planc/baselines`."""
 MODULE = 7
-"""A generated module. Since version 2, operations declare their semantics. Since version 3, source
-marks are on the first line of a statement, and modules use `param`, `user_code` and `quantity`.
-Since version 4, source marks are above their statements and quote the plan. Since version 5,
-each statement has its own facts, and the modules of bundled libraries are part of planc. Since
-version 6, blocks have variables, and the arguments of `steps` are evaluated once. Version 7
-may use functions and arguments of the runtime that release 0.10.0 lacks.
-"""
+"""A generated or ejected module. It is a program and no stored data, so only this version runs."""
 
 
 class UnsupportedVersion(ValueError):
@@ -49,6 +44,20 @@ class UnsupportedVersion(ValueError):
             f"{what} was written by a newer planc: update planc (the file has version {version}, "
             f"and this release reads versions up to {known})"
         )
+
+
+class OutdatedModule(ValueError):
+    """A module was generated or ejected by a release whose modules no longer run."""
+
+    def __init__(self, source: str, *, is_generated: bool) -> None:
+        if is_generated:
+            subject, fix = f"the module of {source}", f"run `planc compile {quote(source)}`"
+        else:
+            subject, fix = (
+                source,
+                "eject its scenario again with `planc eject`, and repeat your edits",
+            )
+        super().__init__(f"{subject} was written by an older planc\nhelp: {fix}")
 
 
 def require_known(what: str, record: Any, known: int) -> None:

@@ -136,11 +136,6 @@ class _Listing:
                 self.edited[name] = inner.commit[:_ID_LENGTH]
 
 
-def git_tree(root: Path) -> str:
-    """Return the tree of the commit, by which shards without a snapshot are identified."""
-    return "".join(_git(root, "rev-parse", "--quiet", "--verify", "HEAD^{tree}") or ()).strip()
-
-
 def _git(folder: Path, *arguments: str) -> list[str] | None:
     from planc_host.git_process import run_git
 

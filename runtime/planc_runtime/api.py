@@ -296,7 +296,6 @@ from planc_runtime.plan.scenario import Runner, ScenarioDeclaration
 from planc_runtime.plan.scenario import Scenario as Scenario
 from planc_runtime.plan.scenario import Timeline as Timeline
 from planc_runtime.plan.scenario import cases as cases
-from planc_runtime.plan.scenario import facts as facts
 from planc_runtime.plan.scenario import for_values as for_values
 from planc_runtime.plan.scenario import marked_row as marked_row
 from planc_runtime.plan.scenario import scenario as scenario

@@ -7,7 +7,7 @@ from contextlib import closing
 from pathlib import Path
 
 STORED_MODULES = ("-p", "no:planc_files")
-"""Turns off the compiler's plug-in, which would run the plans in place of their old modules."""
+"""Turns off the compiler's plug-in, which would run the plans in place of their stored modules."""
 FIELDS = ("process", "f", "args", "invoked", "completed", "outcome", "value", "node")
 
 

@@ -1,7 +1,7 @@
 """Projects made with release 0.1.0 (commit b036174, format version 1) keep working.
 
-`first_release/` holds plans, their generated modules and stored results exactly as that release
-wrote them. Nothing in it is ever regenerated.
+`first_release/` holds plans and stored results exactly as that release wrote them. Nothing in it
+is ever regenerated.
 """
 
 import json
@@ -12,7 +12,7 @@ import pytest
 
 from support import launch
 
-from .projects import STORED_MODULES, recorded_runs, verdicts
+from .projects import recorded_runs, verdicts
 
 pytestmark = pytest.mark.process
 
@@ -46,9 +46,8 @@ def project(tmp_path):
     "suite", [pytest.param(each, marks=[pytest.mark.nightly] * (each in SLOW)) for each in SUITES]
 )
 @pytest.mark.sampled(2)
-def test_generated_modules_give_the_same_verdicts(project, suite):
-    options = ("-q", "--import-mode=importlib", *STORED_MODULES)
-    done = launch.pytest(*options, f"generated/{suite}", cwd=project)
+def test_plans_give_the_same_verdicts(project, suite):
+    done = launch.pytest("-q", f"plans/{suite}", cwd=project)
     wanted = {
         (plan, test): CORRECTED.get((plan, test), verdict)
         for plan, tests in VERDICTS.items()
@@ -56,12 +55,6 @@ def test_generated_modules_give_the_same_verdicts(project, suite):
         if plan.startswith(f"{suite}/")
     }
     assert verdicts(project / "reports") == wanted, done.stdout
-
-
-def test_a_bare_pytest_runs_the_unchanged_plans_of_old_modules_once(project):
-    done = launch.pytest("-q", "-k", "test_queue or queue.plan", cwd=project)
-    assert done.returncode == 0, done.stdout
-    assert f"{len(VERDICTS['queue/queue'])} passed" in done.stdout
 
 
 def test_plans_have_no_errors(project):

@@ -18,7 +18,6 @@ that of 0.11.0.
 """
 
 import json
-import runpy
 import shutil
 from pathlib import Path
 
@@ -58,21 +57,8 @@ def project(name: str, tmp_path: Path) -> Path:
 @pytest.mark.parametrize("name", LEARNED)
 def test_a_learned_plan_compiles(project: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(project)
-    shutil.rmtree("generated")
 
     assert main(["compile"]) == 0
-
-
-@pytest.mark.parametrize("name", ["notes-0.8.0"])
-def test_the_stored_modules_declare_their_scenarios(
-    project: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.chdir(project)
-    stored = json.loads((project / "stored/verdicts.json").read_text("utf-8"))
-
-    names = runpy.run_path(str(project / "generated/test_service.py"))
-
-    assert all(names[test].planc_scenario for test in stored)
 
 
 @pytest.mark.parametrize("name", ["notes-0.8.0"])
@@ -94,19 +80,13 @@ def test_the_stored_checksums_tell_an_edit_from_a_learned_line(project: Path) ->
     ("name", "module"),
     [
         ("notes", "recompiled"),
-        ("cluster-0.8.0", "stored"),
-        ("ledger-0.9.0", "stored"),
-        ("ledger-0.9.5", "stored"),
-        ("ledger-0.10.0", "stored"),
+        ("cluster-0.8.0", "recompiled"),
+        ("ledger-0.9.0", "recompiled"),
+        ("ledger-0.9.5", "recompiled"),
+        ("ledger-0.10.0", "recompiled"),
         ("ledger-0.11.0", "stored"),
         pytest.param("ledger-0.11.0", "recompiled", marks=pytest.mark.nightly),
-        pytest.param("ledger-0.10.0", "recompiled", marks=pytest.mark.nightly),
-        pytest.param("ledger-0.9.5", "recompiled", marks=pytest.mark.nightly),
-        pytest.param("cluster-0.8.0", "recompiled", marks=pytest.mark.nightly),
-        pytest.param("guestbook", "stored", marks=pytest.mark.nightly),
-        pytest.param("notes", "stored", marks=pytest.mark.nightly),
         pytest.param("guestbook", "recompiled", marks=pytest.mark.nightly),
-        pytest.param("notes-0.8.0", "stored", marks=pytest.mark.nightly),
         pytest.param("notes-0.8.0", "recompiled", marks=pytest.mark.nightly),
     ],
 )
@@ -119,7 +99,7 @@ def test_a_learned_plan_keeps_its_verdict(
     monkeypatch.setenv("RECORDED_USERNAME", "ada")
     monkeypatch.setenv("APP_PASSWORD", "correct-horse-7")
     if module == "recompiled":
-        shutil.rmtree(project / "generated")
+        shutil.rmtree(project / "generated", ignore_errors=True)
 
     selection = () if "verdict" in stored else ("-k", " or ".join(stored))
     done = launch.module(*COMMANDS[module], *selection, cwd=project)

@@ -1,7 +1,7 @@
-"""Every public Python name of an earlier release is still available.
+"""Every Python name that the manual makes public is still available.
 
-Each line of `public_api.txt` is `module:name(parameters) attribute attribute(parameters) ...`,
-recorded from a release by introspection. A release adds lines and never removes one.
+Each line of `public_api.txt` is `module:name(parameters) attribute attribute(parameters) ...`.
+A release adds the names that its manual adds. To remove one is a break, and needs an upgrade step.
 """
 
 import importlib
@@ -31,9 +31,7 @@ def rejected(function, parameters):
     """Return the parameters that a function no longer accepts by keyword."""
     if not parameters:
         return []
-    target = function.__init__ if inspect.isclass(function) else function
-    current = getattr(function, "model_fields", None) or inspect.signature(function).parameters
-    accepted = {*current, *getattr(target, "former_keywords", ())}
+    accepted = getattr(function, "model_fields", None) or inspect.signature(function).parameters
     return [name for name in parameters if name not in accepted]
 
 
@@ -49,7 +47,7 @@ def test_names_attributes_and_keywords_are_available(module):
         value = getattr(loaded, name)
         missing += [f"{name}({keyword}=)" for keyword in rejected(value, parameters)]
         if getattr(value, "_is_protocol", False):
-            # Plug-ins implement these members. test_second_release.py runs such plug-ins.
+            # Plug-ins implement these members, and the examples of the manual run such plug-ins.
             continue
         for attribute, keywords in map(split, members):
             if not has_attribute(value, attribute):

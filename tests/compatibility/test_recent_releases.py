@@ -1,7 +1,7 @@
 """Projects of recent releases (ab0c5abb, 54ff704f, 17bcff09, 0e54f499, bd560315) still work.
 
-`third_release/` to `seventh_release/` hold plans, generated modules and stored results as those
-releases wrote them. `stored/kept_reports` is the folder of two runs of `planc run --coverage`,
+`third_release/` to `seventh_release/` hold plans and stored results as those releases wrote
+them. `stored/kept_reports` is the folder of two runs of `planc run --coverage`,
 without its log and its large pages. Its coverage data names the project's folder `/project`.
 `eighth_release/` (0.8.0) has only what is new in it, so only its finding and corpus are used here.
 Nothing in the folders is ever regenerated or edited.
@@ -18,7 +18,7 @@ import pytest
 
 from support import launch
 
-from .projects import STORED_MODULES, recorded_runs, verdicts
+from .projects import recorded_runs, verdicts
 
 pytestmark = pytest.mark.process
 
@@ -55,12 +55,11 @@ def covered_lines(reports):
     return {line.get("number") for line in lines if line.get("hits") != "0"}
 
 
-@pytest.mark.parametrize("arguments", [(*STORED_MODULES, "generated"), ()], ids=["modules", "bare"])
-@pytest.mark.sampled(5)
-def test_generated_modules_give_the_same_verdicts_and_lines(project, arguments):
+@pytest.mark.sampled(2)
+def test_plans_give_the_same_verdicts_and_lines(project):
     stored = json.loads((project / "stored" / "verdicts.json").read_text(encoding="utf-8"))
 
-    done = launch.pytest("-q", *arguments, cwd=project)
+    done = launch.pytest("-q", cwd=project)
 
     expected = {(plan, test): stored[plan][test] for plan in stored for test in stored[plan]}
     assert verdicts(project / "reports") == expected, done.stdout

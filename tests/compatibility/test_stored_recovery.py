@@ -1,4 +1,4 @@
-"""The scenarios of recovery of releases 0.6.0 to 0.11.0 keep their verdicts, loads and reports.
+"""The scenarios of recovery of releases 0.6.0 to 0.11.0 keep their verdicts and reports.
 
 In 0.6.0, `plans/recovery` has faults, flows, `tags serves-again`, and clusters whose nodes have the
 same name. Release 0.7.0 adds its new forms. The plan of 0.8.0 has only what is new: `steps`, the
@@ -14,7 +14,6 @@ those of the scenarios. From 0.8.0 on, it also omits the trends and the messages
 
 import json
 import shutil
-import sys
 from pathlib import Path
 
 import pytest
@@ -23,7 +22,7 @@ from planc.cli.main import main
 from planc_runtime.results.summary import ScenarioSummary
 from support import launch
 
-from .projects import STORED_MODULES, digest, verdicts
+from .projects import STORED_MODULES, verdicts
 
 pytestmark = pytest.mark.process
 
@@ -35,15 +34,6 @@ TOTALS = {
     "tenth_release": "1 failed, 2 passed",
     "eleventh_release": "1 failed, 4 passed",
     "twelfth_release": "1 failed, 5 passed",
-}
-SIMULATORS = {
-    "sixth_release": "8",
-    "seventh_release": "8",
-    "eighth_release": "9",
-    "ninth_release": "10",
-    "tenth_release": "10",
-    "eleventh_release": "11",
-    "twelfth_release": "12",
 }
 OUTAGES = ("14 got 500", "still ends with timeout")
 STORY = ("POST /write/traffic-0", "during the request; n1 was the leader")
@@ -77,38 +67,20 @@ def digests(release: Path) -> dict[str, str]:
 
 @pytest.mark.parametrize(
     ("release", "module"),
-    [
-        *((each, "stored") for each in TOTALS),
-        ("eleventh_release", "recompiled"),
-        ("twelfth_release", "recompiled"),
-        pytest.param("sixth_release", "recompiled", marks=pytest.mark.nightly),
-        pytest.param("seventh_release", "recompiled", marks=pytest.mark.nightly),
-        pytest.param("eighth_release", "recompiled", marks=pytest.mark.nightly),
-        pytest.param("ninth_release", "recompiled", marks=pytest.mark.nightly),
-        pytest.param("tenth_release", "recompiled", marks=pytest.mark.nightly),
-    ],
+    [("twelfth_release", "stored"), *((each, "recompiled") for each in TOTALS)],
     indirect=["release"],
 )
-def test_the_scenarios_keep_their_verdicts_and_loads(
-    release: Path,
-    project: Path,
-    digests: dict[str, str],
-    monkeypatch: pytest.MonkeyPatch,
-    module: str,
+def test_the_scenarios_keep_their_verdicts(
+    release: Path, project: Path, monkeypatch: pytest.MonkeyPatch, module: str
 ) -> None:
     monkeypatch.chdir(project)
     if module == "recompiled":
         assert main(["compile"]) == 0
-    simulator = SIMULATORS[release.name]
-    options = ("--planc-seed", "5", "--planc-simulator", simulator, "generated/recovery")
+    options = ("--planc-seed", "5", "generated/recovery")
 
     done = launch.pytest("-q", *STORED_MODULES, *options, cwd=project)
 
-    reports = project / "reports"
-    assert verdicts(reports) == verdicts(release / REPORTS), done.stdout + done.stderr
-    # The digests were recorded with the asyncio of Python 3.11.
-    if sys.version_info < (3, 12):
-        assert {test: digest(reports / SCENARIOS / test) for test in digests} == digests
+    assert verdicts(project / "reports") == verdicts(release / REPORTS), done.stdout + done.stderr
 
 
 def test_the_reports_can_be_rebuilt_with_their_failures(

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING
 
 from planc.errors import UsageError, flag_of
 from planc.execution.runner.result import NO_TESTS
-from planc_host.source_snapshot import git_tree
 from planc_runtime.results.manifest import Job
 
 if TYPE_CHECKING:
@@ -27,7 +26,6 @@ _SELECTION = ("k", "m", "severity", "changed_since", "phases")
 
 def describe_job(
     options: argparse.Namespace,
-    root: Path,
     reports: Path,
     compiled: Compiled,
     selection: Selection,
@@ -43,7 +41,6 @@ def describe_job(
         backend_chosen=options.backend_chosen,
         plans=plan_digests(compiled),
         tests=_digest("\n".join(tests)),
-        tree=git_tree(root) if options.shard else "",
         reports=str(reports),
         scenarios=sorted(each.folder for each in result.outcomes) if result else [],
         status=result.status if result else NO_TESTS,

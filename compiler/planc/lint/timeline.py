@@ -13,9 +13,6 @@ from typing import Any
 
 from planc import model as m
 from planc.lint.static_values import Declarations, number
-
-# The rules of plug-ins import this function from here, under its former name `filled`.
-from planc.model.blocks import substitute_parameters as substitute_parameters
 from planc.model.timeline import BRANCHES, LOOPS, Constants, Timed, timed_statements
 from planc.vocabulary import FAULTS
 from planc_vocabulary.faults import HEALING_FAULTS

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc.errors import UsageError
 from planc_host.atomic_files import write_atomically
-from planc_host.network_mode_variable import VARIABLES
+from planc_host.network_mode_variable import VARIABLE
 from planc_host.optional_parts import DOCTOR, PORTABLE_DOCTOR
 from planc_host.platform_support import remedy, unsupported_reason
 from planc_host.system_calls.paths import text_or_empty
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from planc.pipeline.project_diagnostics import HostCapabilities as Here
 
 CACHE_FILE = Path(".planc", "machine.json")
-_SETTINGS = (*VARIABLES, "DOCKER_HOST", "DOCKER_CONTEXT")
+_SETTINGS = (VARIABLE, "DOCKER_HOST", "DOCKER_CONTEXT")
 """The environment variables that affect the result."""
 _PYTHON = (sys.executable, "-P", "-m")
 """Without -P, a file or folder of the project, such as docker/, would be imported as a package."""
@@ -114,7 +114,7 @@ class HostCapabilities:
 
 
 def _is_complete(found: dict[str, Any]) -> bool:
-    """Return whether a cached result has all fields. An older release may have stored fewer."""
+    """Return whether a cached result has all fields. A damaged one is probed again."""
     return all(
         isinstance(each["rung"], str)
         and isinstance(each["missing"], dict)

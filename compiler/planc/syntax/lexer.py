@@ -197,7 +197,7 @@ class Lexer:
             kind = "NAME"
         elif kind == "WITHIN" and self.kind == "UNTIL":
             kind = kind if kind in row and _DEADLINE_FOLLOWS.match(self.text, end) else "NAME"
-        elif "NAME" in row and self._is_older_name(kind, end, row):
+        elif "NAME" in row and self._is_used_as_name(kind, end, row):
             kind = "NAME"
         elif kind not in row:
             kind = "NAME"
@@ -207,8 +207,8 @@ class Lexer:
                     end = found.end()
         return self._take(kind, start, end)
 
-    def _is_older_name(self, kind: str, end: int, row: Row) -> bool:
-        """Return whether a keyword is a name, as it can be in plans of earlier releases."""
+    def _is_used_as_name(self, kind: str, end: int, row: Row) -> bool:
+        """Return whether a keyword is a name here, which the text after it decides."""
         if kind in ("STEPS", "AFTER") and self.kind in ("_NL", "LBRACE") and "TOGETHER" in row:
             return not _OPERAND_FOLLOWS.match(self.text, end)
         if kind in ("TAGS", "XFAIL") and self.kind == "BAR":

@@ -18,8 +18,7 @@ BUILT_IN = {"sim": Entry("planc_runtime.backends.sim.backend:SimBackend"), **BAC
 def traits_of(name: str) -> Traits:
     """Return the traits that a backend declares, or the defaults.
 
-    They are not inherited, because a released plug-in that extends `sim` must keep the histories
-    of its pinned seeds.
+    They are not inherited, because a plug-in that extends a backend may lack what that one has.
     """
     if unsupported_reason(name):
         return Traits()

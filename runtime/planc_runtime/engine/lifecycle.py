@@ -23,7 +23,6 @@ from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.recovery.check import Recovery
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
-from planc_runtime.engine.startup.planted_bug_selection import check_plant
 from planc_runtime.engine.state.client_sessions import session_links
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -146,11 +145,10 @@ class Lifecycle:
         self.recorder.emit(
             "scenario", phase="setup", title=self.recorder.summary.title, seed=self.config.seed
         )
-        for kind in fault_kinds_in(self.config.declaration.body):
+        for kind in fault_kinds_in(self.config.declaration):
             with needed_by(kind):
                 require(kind, self.topology.world)
                 require_hook(kind, self.topology.world, self.config.declaration)
-        check_plant(self.config)
         limit = self.config.declaration.timeout
         seconds = TIMEOUT if limit is None else number(limit, self.context.scope())
         self.time_limit.seconds = seconds * self.config.options.stretch

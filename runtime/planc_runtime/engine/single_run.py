@@ -102,7 +102,7 @@ def run_once(
         stopwatch.announce(Phase.START)
         is_real = not traits_of(options.backend).simulated
         allow_many_descriptors()
-        fault_kinds = frozenset(fault_kinds_in(declaration.body)) | _kinds_at_points(options)
+        fault_kinds = frozenset(fault_kinds_in(declaration)) | _kinds_at_points(options)
         fault_kinds |= options.prepared_faults
         if Feature.OVERLAPS in declaration.facts.features:
             fault_kinds |= _kinds_for_overlaps(options.backend)

@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Any
 
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults.hook_faults import hook_names, no_hook
 from planc_runtime.interfaces.backend import ReportsMissing, World
 from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_vocabulary.faults import FAULTS, HOOKED_FAULTS, HOOKS, ON_PORT, hook_for
 from planc_vocabulary.io_steps import AT_STEP
 from planc_vocabulary.scenario_facts import Feature
@@ -62,9 +60,9 @@ def require_hook(kind: str, world: World, declaration: ScenarioDeclaration) -> N
         raise no_hook(world.name, kind, "a node")
 
 
-def fault_kinds_in(body: Callable[..., Any]) -> list[str]:
+def fault_kinds_in(declaration: ScenarioDeclaration) -> list[str]:
     """Return the kinds of fault that a scenario uses, directly or through fault declarations.
 
     They allow an unsupported scenario to be skipped before anything starts.
     """
-    return [definition for definition in requirements_of(body).words if definition in CAPABILITIES]
+    return [word for word in declaration.requirements.words if word in CAPABILITIES]

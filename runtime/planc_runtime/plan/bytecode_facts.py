@@ -1,7 +1,7 @@
 """Adapter that derives the facts of a scenario from its bytecode, if its module states none.
 
-Such a module is hand-written, ejected, or from an earlier release. A fact comes from a call of the
-API and its arguments, so the names of workloads and the texts of marks have no influence.
+Such a module is hand-written or ejected. A fact comes from a call of the API and its arguments,
+so the names of workloads and the texts of marks have no influence.
 """
 
 from __future__ import annotations
@@ -81,6 +81,15 @@ def facts_of(body: Callable[..., Any]) -> Facts:
 def own_clusters(body: Callable[..., Any]) -> frozenset[str]:
     """Return the names of the clusters that a body declares."""
     return _first_arguments(list(_terms(body, set())), ".cluster")
+
+
+def user_code_of(body: Callable[..., Any]) -> list[str | Client]:
+    """Return the Python functions and clients that a body uses."""
+    terms = list(_terms(body, set()))
+    functions = sorted(_first_arguments(terms, "python", ".python", "do_python"))
+    values = [each.value for each in terms]
+    used = (e.client if isinstance(e, Workload | StateMachine) else e for e in values)
+    return [*functions, *(e for e in used if isinstance(e, Client) and e.python is not None)]
 
 
 def _terms(function: Callable[..., Any], seen: set[object]) -> Iterator[Term]:
@@ -191,50 +200,6 @@ def _is_assigned(code: CodeType, after: int) -> bool:
             if instruction.opname.startswith("STORE_"):
                 return True
     return False
-
-
-def inferred_requirements(
-    body: Callable[..., Any],
-) -> tuple[tuple[str, ...], tuple[str, ...], tuple[Client, ...]]:
-    """Return the API functions, user functions and Python clients in a module of version 1."""
-    words: dict[str, None] = {}
-    functions: dict[str, None] = {}
-    clients: dict[Client, None] = {}
-    names = body.__globals__
-    for code in _codes(body.__code__, names, set()):
-        words.update(dict.fromkeys(_api_names(code)))
-        functions.update(dict.fromkeys(_functions(code)))
-        for name in code.co_names:
-            match names.get(name):
-                case Client() as client:
-                    clients[client] = None
-                case Workload(client=client) | StateMachine(client=client):
-                    clients[client] = None
-    python = tuple(client for client in clients if client.python is not None)
-    return tuple(words), tuple(functions), python
-
-
-def _api_names(code: CodeType) -> Iterator[str]:
-    """Yield the attributes that the code loads from `planc`, ignoring those of other objects."""
-    owner = ""
-    for instruction in dis.get_instructions(code):
-        if instruction.opname == "EXTENDED_ARG":
-            continue
-        if owner == "planc" and isinstance(instruction.argval, str):
-            yield instruction.argval
-        owner = str(instruction.argval) if "GLOBAL" in instruction.opname else ""
-
-
-def _functions(code: CodeType) -> Iterator[str]:
-    """Yield the references passed to `.python(`: the first string constant after that name."""
-    awaited = False
-    for instruction in dis.get_instructions(code):
-        if instruction.argval == "python" and "CONST" not in instruction.opname:
-            awaited = True
-        elif awaited and isinstance(instruction.argval, str):
-            awaited = False
-            if ":" in instruction.argval:
-                yield instruction.argval
 
 
 def _codes(code: CodeType, names: dict[str, Any], seen: set[CodeType]) -> Iterator[CodeType]:

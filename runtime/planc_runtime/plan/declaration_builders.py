@@ -54,8 +54,8 @@ from planc_runtime.plan.entities import (
 from planc_runtime.plan.expr import Expr, Var
 from planc_runtime.plan.lifecycle_settings import Args, Dependency, Job, RestartPolicy
 from planc_runtime.plan.location import caller_location
+from planc_runtime.plan.module_version import require_current
 from planc_runtime.plan.requests import Request
-from planc_vocabulary.format_versions import MODULE, require_known
 from planc_vocabulary.operation_semantics import parse_meaning
 
 
@@ -70,22 +70,13 @@ def plan(
     seed: int | None = None,
     simulator: int | None = None,
     stress: bool | None = None,
-    version: int = 1,
+    version: int | None = None,
 ) -> Plan:
     """Declare the plan that a module was generated from, and the module's format version."""
-    require_known(f"the module of {source}", {"version": version}, MODULE)
+    location = caller_location()
+    require_current(location.file, source, version)
     return Plan(
-        title,
-        source,
-        owner,
-        tuple(tags),
-        severity,
-        about,
-        seed,
-        caller_location(),
-        version,
-        simulator,
-        stress,
+        title, source, owner, tuple(tags), severity, about, seed, location, simulator, stress
     )
 
 

@@ -33,8 +33,6 @@ class Plan:
     about: str = ""
     seed: int | None = None
     location: SourceLocation | None = None
-    version: int = 1
-    """The format version of the generated module."""
     simulator: int | None = None
     """The simulator behaviour version that the plan pins."""
     stress: bool | None = None

@@ -33,7 +33,7 @@ def marked(location: SourceLocation, xfail: str) -> SourceLocation:
     return MarkedLocation(location.file, location.line, xfail) if xfail else location
 
 
-_FORWARDING_MODULES = ("planc_runtime.plan.", "planc_runtime.api", "planc_vocabulary.aliasing")
+_FORWARDING_MODULES = ("planc_runtime.plan.", "planc_runtime.api")
 """Modules that only forward calls from a plan. Their frames are skipped."""
 
 

@@ -37,7 +37,7 @@ from planc_runtime.plan.expr import Expr, NamedValue, let
 from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.overlaps import BlockEntry
-from planc_runtime.plan.scenario_requirements import declare_requirements, needs_of
+from planc_runtime.plan.scenario_requirements import ScenarioRequirements, requirements
 from planc_runtime.plan.variables import Variable
 from planc_vocabulary.module_header import generated_from
 from planc_vocabulary.scenario_facts import Facts, Feature, facts_in
@@ -93,6 +93,8 @@ class ScenarioDeclaration:
     """See `scenario`."""
     parts: tuple[str, ...] = ()
     """See `scenario`."""
+    user_code: tuple[str | Client, ...] = ()
+    """See `scenario`."""
 
     @property
     def all_tags(self) -> tuple[str, ...]:
@@ -131,6 +133,14 @@ class ScenarioDeclaration:
 
         # Not at import time, because a hand-written body may use names that are defined below it.
         return facts_of(self.body)
+
+    @cached_property
+    def requirements(self) -> ScenarioRequirements:
+        if self.stated_facts is not None:
+            return requirements(self.facts, self.user_code)
+        from planc_runtime.plan.bytecode_facts import user_code_of
+
+        return requirements(self.facts, (*self.user_code, *user_code_of(self.body)))
 
     @cached_property
     def cluster_names(self) -> frozenset[str]:
@@ -347,26 +357,6 @@ PARAMETERS = "planc_parameters"
 DECLARATION = "planc_scenario"
 
 
-def facts(
-    *,
-    features: Sequence[str] = (),
-    properties: Sequence[str] = (),
-    measures: Sequence[str] = (),
-    faults: Sequence[str] = (),
-    workloads: Sequence[str] = (),
-    delivery_limit: float = 0.0,
-) -> Facts:
-    """State what the compiler has found in a scenario."""
-    return Facts(
-        frozenset(map(Feature, features)),
-        frozenset(properties),
-        frozenset(measures),
-        frozenset(faults),
-        frozenset(workloads),
-        delivery_limit,
-    )
-
-
 def scenario(
     plan: Plan,
     title: Any,
@@ -388,10 +378,7 @@ def scenario(
     mortal: bool = False,
     idle_faults: bool = False,
     units: Mapping[str, str] | None = None,
-    facts: Facts | None = None,
-    needs: Sequence[str] | None = None,
     user_code: Sequence[str | Client] = (),
-    python: Sequence[str | Client] = (),
     fault_targets: Mapping[str, Sequence[str]] | None = None,
     builds: Sequence[Service] = (),
     variables: Sequence[str] = (),
@@ -399,11 +386,8 @@ def scenario(
 ) -> Callable[[Body], Callable[..., None]]:
     """Turn a body into a test. `timeout` is in seconds of the controller's clock.
 
-    `facts` are the form of version 4 for the comments of `planc_vocabulary.scenario_facts`. Both
-    count only in a module with the header of generated code, since any other may have been edited.
-    `needs` lists the faults and sampled measures in earlier modules.
-    `user_code` lists the Python functions and clients that it may run. `python` is the name of
-    `user_code` in earlier modules. `fault_targets` has the clusters and nodes (`CLUSTER.NODE`) to
+    `user_code` lists the Python functions and clients that it may run.
+    `fault_targets` has the clusters and nodes (`CLUSTER.NODE`) to
     which a kind of fault is confined, so that other pods get no agent for it. `builds` lists the
     services that the body starts, so that their build commands run before the first node.
     `variables` lists the environment variables that its clients cannot do without.
@@ -441,25 +425,18 @@ def scenario(
             builds=tuple(builds),
             variables=tuple(variables),
             parts=tuple(parts),
-            stated_facts=_stated_facts(facts, plan, location),
+            stated_facts=_stated_facts(location),
+            user_code=tuple(user_code),
         )
-        if needs is not None or plan.version > 1:
-            is_derived = needs is None and plan.version > 3
-            declare_requirements(
-                body,
-                lambda: needs_of(declaration.facts) if is_derived else needs or (),
-                (*user_code, *python),
-            )
         return _as_test(declaration)
 
     return decorate
 
 
-def _stated_facts(listed: Facts | None, plan: Plan, location: SourceLocation) -> Facts | None:
+def _stated_facts(location: SourceLocation) -> Facts | None:
+    """Read the comments with facts, unless the module lacks the header and so may be edited."""
     if not generated_from(location.file):
         return None
-    if listed is not None or plan.version < 5:
-        return listed
     linecache.checkcache(location.file)
     below = islice(linecache.getlines(location.file), location.line, None)
     return facts_in(takewhile(lambda line: not line.startswith("@planc.scenario("), below))

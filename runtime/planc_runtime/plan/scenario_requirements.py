@@ -2,17 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any
 
 from planc_runtime.plan.entities import Client
 from planc_vocabulary.faults import ON_PORT
 from planc_vocabulary.io_steps import AT_STEP
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.scenario_facts import Facts, Feature
-
-_ATTRIBUTE = "planc_needs"
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,13 +22,11 @@ class ScenarioRequirements:
     """Clients that are declared `over python`."""
 
 
-def declare_requirements(
-    body: Callable[..., Any], words: Callable[[], Sequence[str]], python: Sequence[str | Client]
-) -> None:
-    """Attach a module's requirements to a body. `words` is called after the import."""
-    functions = tuple(each for each in python if isinstance(each, str))
-    clients = tuple(each for each in python if isinstance(each, Client))
-    setattr(body, _ATTRIBUTE, lambda: ScenarioRequirements(tuple(words()), functions, clients))
+def requirements(facts: Facts, user_code: Sequence[str | Client]) -> ScenarioRequirements:
+    distinct = dict.fromkeys(user_code)
+    functions = tuple(each for each in distinct if isinstance(each, str))
+    clients = tuple(each for each in distinct if isinstance(each, Client))
+    return ScenarioRequirements(needs_of(facts), functions, clients)
 
 
 def needs_of(facts: Facts) -> tuple[str, ...]:
@@ -40,13 +35,3 @@ def needs_of(facts: Facts) -> tuple[str, ...]:
     words = [word for feature, word in options.items() if feature in facts.features]
     words += (MEASURES[each].identifier for each in facts.measures if MEASURES[each].of_nodes)
     return tuple(sorted((*facts.faults, *words)))
-
-
-def requirements_of(body: Callable[..., Any]) -> ScenarioRequirements:
-    """Return the declared or inferred requirements of a scenario's body."""
-    declared: Callable[[], ScenarioRequirements] | None = getattr(body, _ATTRIBUTE, None)
-    if declared:
-        return declared()
-    from planc_runtime.plan.bytecode_facts import inferred_requirements
-
-    return ScenarioRequirements(*inferred_requirements(body))

@@ -28,6 +28,9 @@ from planc_runtime.pytest_plugin.collection import pytest_generate_tests as pyte
 from planc_runtime.pytest_plugin.collection import pytest_ignore_collect as pytest_ignore_collect
 from planc_runtime.pytest_plugin.collection import pytest_itemcollected as pytest_itemcollected
 from planc_runtime.pytest_plugin.collection import (
+    pytest_make_collect_report as pytest_make_collect_report,
+)
+from planc_runtime.pytest_plugin.collection import (
     pytest_pycollect_makeitem as pytest_pycollect_makeitem,
 )
 from planc_runtime.pytest_plugin.collection import (

@@ -29,7 +29,7 @@ from planc_runtime.pytest_plugin.scenario_items import (
 from planc_runtime.pytest_plugin.session import request_of
 from planc_runtime.session_request import JUNIT_VARIABLE, SessionRequest
 from planc_vocabulary.failure_rates import rate_in
-from planc_vocabulary.format_versions import UnsupportedVersion
+from planc_vocabulary.format_versions import OutdatedModule, UnsupportedVersion
 from planc_vocabulary.module_header import generated_from
 
 if TYPE_CHECKING:
@@ -80,6 +80,22 @@ def pytest_pycollect_makemodule(
     return GeneratedModule.from_parent(parent, path=module_path) if is_generated else None
 
 
+@pytest.hookimpl(wrapper=True)
+def pytest_make_collect_report(
+    collector: pytest.Collector,
+) -> Generator[None, pytest.CollectReport, pytest.CollectReport]:
+    """Give a module of another version one error, whatever has stopped its import."""
+    report = yield
+    if report.failed and isinstance(collector, pytest.Module) and collector.path.suffix == ".py":
+        from planc_runtime.plan.module_version import require_current_text
+
+        try:
+            require_current_text(collector.path)
+        except (OutdatedModule, UnsupportedVersion) as error:
+            report.longrepr = str(error)
+    return report
+
+
 class GeneratedModule(pytest.Module):
     """A module that is imported by its path, so that two folders may use the same file name.
 
@@ -91,8 +107,6 @@ class GeneratedModule(pytest.Module):
             self._require_quotes_in_plan()
         try:
             return import_generated(self.path)
-        except UnsupportedVersion as error:
-            raise self.CollectError(str(error)) from None
         except Exception:
             raise self.CollectError(traceback.format_exc()) from None
 

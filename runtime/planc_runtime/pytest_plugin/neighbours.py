@@ -19,7 +19,6 @@ from planc_runtime.engine.usercode.dispatcher import is_unguarded
 from planc_runtime.engine.usercode.probe_function_listing import probe_functions
 from planc_runtime.plan.entities import Service
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_runtime.pytest_plugin.run_records import Departure
 from planc_vocabulary.measures import MEASURES
@@ -117,7 +116,7 @@ def _declared_reason(
 
 
 def _python_of(declaration: ScenarioDeclaration) -> list[str]:
-    required = requirements_of(declaration.body)
+    required = declaration.requirements
     clients = (each.python for each in required.clients if each.python and each.over != "sql")
     services = (each.service for cluster in declaration.clusters for each in cluster.members)
     return [*clients, *required.functions, *(e for s in services for e in probe_functions(s))]

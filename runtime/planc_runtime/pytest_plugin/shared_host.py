@@ -31,7 +31,7 @@ from planc_runtime.session_request import TMPDIR_VARIABLE
 
 _UNGUARDED_MODULE = (
     "planc did not check whether scenarios that ran at the same time shared a file, because the "
-    "test module is ejected, edited or from an earlier release; `-n 1` runs one at a time"
+    "test module is ejected or edited; `-n 1` runs one at a time"
 )
 
 

@@ -117,10 +117,8 @@ class Job(Record):
     """The digest of each plan, by its path."""
     tests: str
     """The digest of the selection that pytest received."""
-    tree: str = ""
-    """The git tree of a shard's commit."""
     sources: str = ""
-    """The digest of the file that lists the sources that it tested. Older jobs have none."""
+    """The digest of the file that lists the sources that it tested."""
     reports: str
     """The report directory on the job's host."""
     scenarios: list[str]

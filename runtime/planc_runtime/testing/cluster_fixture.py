@@ -10,7 +10,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, TypeVar
 
-from planc_runtime.backends.legacy_plugin_adapter import adapt_world, place_node
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.external_nodes import AttachesClusters
 from planc_runtime.interfaces.fault_evidence import Evidence
@@ -37,7 +36,7 @@ class ClusterFixture:
     def __init__(self, world: World, directory: Path = Path()) -> None:
         self.directory = directory
         """A local directory for the files of the test itself."""
-        self.world = adapt_world(world)
+        self.world = world
         self._client = world.host("client")
         self._launches: dict[str, Launch] = {}
         self._nodes: dict[str, Node] = {}
@@ -56,23 +55,6 @@ class ClusterFixture:
     async def create(self, *names: str, **launch: Any) -> None:
         """Create nodes without starting them."""
         self._nodes |= await self._for_each(names, lambda n: self.world.create_node(n, dict(PORTS)))
-        self._prepare_launches(launch)
-
-    async def _for_each(
-        self, names: Sequence[str], work: Callable[[str], Awaitable[T]]
-    ) -> dict[str, T]:
-        """Work on nodes in order, or concurrently if the world allows it, as the engine does."""
-        if isinstance(self.world, AttachesClusters):
-            return dict(zip(names, await asyncio.gather(*map(work, names)), strict=True))
-        return {name: await work(name) for name in names}
-
-    def place(self, *names: str, **launch: Any) -> None:
-        """Create nodes synchronously, which only worlds with a `place` method support."""
-        for name in names:
-            self._nodes[name] = place_node(self.world, name, dict(PORTS))
-        self._prepare_launches(launch)
-
-    def _prepare_launches(self, launch: dict[str, Any]) -> None:
         placements = {name: node.placement for name, node in self._nodes.items()}
         peers = tuple(
             Peer(p.name, p.address, p.ports, address6=p.address6) for p in placements.values()
@@ -83,6 +65,14 @@ class ClusterFixture:
                 address6=place.address6,
             )  # fmt: skip
             self._launches[name] = replace(Launch(info, entry=ENTRY), **launch)
+
+    async def _for_each(
+        self, names: Sequence[str], work: Callable[[str], Awaitable[T]]
+    ) -> dict[str, T]:
+        """Work on nodes in order, or concurrently if the world allows it, as the engine does."""
+        if isinstance(self.world, AttachesClusters):
+            return dict(zip(names, await asyncio.gather(*map(work, names)), strict=True))
+        return {name: await work(name) for name in names}
 
     async def restart(self, name: str, **launch: Any) -> Evidence:
         """Start a new incarnation of a node that is down, and wait until it responds."""

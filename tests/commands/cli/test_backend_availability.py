@@ -119,7 +119,7 @@ def test_available_capabilities_are_cached_and_missing_ones_are_not(
     assert len(asked) == 1
 
     answer["backends"]["local"]["missing"] = {"drop": "no bridge"}
-    monkeypatch.setenv("PLANC_LOCAL_RUNG", "userns")
+    monkeypatch.setenv("PLANC_NETWORK_MODE", "userns")
     assert planc("check", "--on", "local").status == 1
     assert planc("check", "--on", "local").status == 1
     assert len(asked) == 3
@@ -159,7 +159,7 @@ def test_a_cache_of_another_shape_is_ignored(
 def test_an_unknown_network_mode_is_a_usage_error(
     planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setenv("PLANC_LOCAL_RUNG", "ladder")
+    monkeypatch.setenv("PLANC_NETWORK_MODE", "ladder")
 
     done = planc("check", "--on", "local")
 

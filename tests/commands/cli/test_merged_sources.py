@@ -206,9 +206,7 @@ def test_the_command_refuses_before_it_writes(planc: Planc, project: Path, is_sh
     assert "lacks the sources.json" in planc("run", "--merge", "job").err
 
 
-def test_a_shard_of_the_previous_release_is_compared_by_its_commit(
-    planc: Planc, project: Path
-) -> None:
+def test_a_job_without_its_sources_must_run_again(planc: Planc, project: Path) -> None:
     commit(project, {".gitignore": "job\nreports\n"})
     assert planc("run", "--reports", "job", "--shard", "1/1").status == 0
     manifest = json.loads(Path("job/run.json").read_text())
@@ -216,6 +214,4 @@ def test_a_shard_of_the_previous_release_is_compared_by_its_commit(
     Path("job/run.json").write_text(json.dumps(manifest))
     Path("job/sources.json").unlink()
     done = planc("run", "--merge", "job")
-    assert (done.status, "only its plans and its commit were compared" in done.out) == (0, True)
-    commit(project, {"app.py": ""})
-    assert "tested another commit" in planc("run", "--merge", "job").err
+    assert (done.status, "run that job again" in done.err) == (2, True)

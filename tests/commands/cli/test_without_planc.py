@@ -82,9 +82,7 @@ def test_plans_are_skipped_unless_the_command_asks_for_them(
     assert "planc is not installed" in output
 
 
-def test_modules_of_an_earlier_release_stay_current_until_they_are_compiled(
-    shop: Path, planc: Planc
-) -> None:
+def test_modules_are_current_without_their_conftest(shop: Path, planc: Planc) -> None:
     planc("compile")
     (guard := shop / "generated/conftest.py").unlink()
     assert planc("compile", "--check").status == 0

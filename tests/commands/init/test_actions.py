@@ -16,10 +16,8 @@ from tests.commands.init.test_learning import Person, sender
 from tests.commands.init.test_recorded_plans import both_ways, files_of, project, replayed_plan
 
 from planc.cli.main import main
-from planc.optional.init.project_files import stack_project
 from planc.optional.init.recorded_plan.plan_printer import RecordedPlan
 from planc.optional.init.recorded_plan.running_stack import Touch
-from planc.optional.init.recorded_plan_files import fitting_plan
 from planc_formats.optional.compose.loader import load_stack
 
 __all__ = ["project"]
@@ -199,30 +197,23 @@ def test_a_row_in_json_is_found_by_its_text():
     assert re.search(r'returns first\(items_with\(json\.notes, "[\w ]+"\)\)\.id', text)
 
 
-@pytest.mark.parametrize("was_in_actions", [False, True])
 @pytest.mark.parametrize(
     ("before", "after"),
     [
         ("", ""),
-        ("crash web", 'crash web\n    xfail duplicate by web_client.{write} "known"'),
+        ("crash web", 'crash web\n    xfail duplicate by web_client.add_note "known"'),
         pytest.param("    crash web\n", "", marks=pytest.mark.nightly),
     ],
 )
-def test_a_saved_plan_is_updated_with_its_edits(was_in_actions, before, after):
+def test_a_saved_plan_is_updated_with_its_edits(before, after):
     replayed = replayed_plan(with_notes(), Board())[0].replayed
     plan_of = partial(RecordedPlan, replayed, load_stack(".", ["compose.yaml"]), [], [], {})
-    for path, text in files_of(plan_of(in_actions=was_in_actions)).texts.items():
+    for path, text in files_of(plan_of()).texts.items():
         Path(path).write_text(text)
     saved = Path("plans/stack.plan")
-    write = "add_note" if was_in_actions else "create_note"
-    saved.write_text(edited := saved.read_text().replace(before, after.format(write=write)))
+    saved.write_text(edited := saved.read_text().replace(before, after))
 
-    use = stack_project(Path.cwd(), "compose.yaml").use
-    files = files_of(fitting_plan(Path.cwd(), str(saved), use, plan_of))
+    files = files_of(plan_of())
 
     assert (files.path, files.notes) == (str(saved), [])
-    if before or was_in_actions:
-        assert files.texts[str(saved)] == edited
-    else:
-        assert len(calls_in(files.texts[str(saved)])) == 4
-        assert "token" not in "".join(files.texts.values())
+    assert files.texts[str(saved)] == edited

@@ -146,12 +146,6 @@ def files() -> dict[str, bytes]:
     return {path.name: path.read_bytes() for path in Path().glob("*.plan*")}
 
 
-def replayed_from(*names: str) -> str:
-    """Return the requests of a recording's own plan."""
-    text = plan(*names)
-    return 'plan "Recorded"\n' + re.search(r"(?s)client shop .*?\n}\n", text)[0]
-
-
 def saved() -> str:
     return squeezed("".join(each.read_text() for each in sorted(Path().glob("*.plan"))))
 
@@ -162,7 +156,7 @@ def edit(before: str, after: str) -> None:
         path.write_text(re.sub(before, after, re.sub(r"(?<=\S) +", " ", path.read_text())))
 
 
-def record(learned: str, broken: str = "\0", replayed: str = "") -> str:
+def record(learned: str, broken: str = "\0") -> str:
     """Record twice, and return the report. In a trial, an operation with `broken` in it fails."""
     root, reports, states = Path.cwd(), [], []
 
@@ -183,7 +177,7 @@ def record(learned: str, broken: str = "\0", replayed: str = "") -> str:
     for _ in range(2):
         project = StackProject(project_settings(root, "docker")[0], PATH, files={PATH: learned})
         project.plan = SimpleNamespace(draft=SimpleNamespace(variables={}))
-        record_again(SimpleNamespace(root=root, run=run), project, lambda _: None, replayed)
+        record_again(SimpleNamespace(root=root, run=run), project, lambda _: None)
         write(project.replaced)
         for path, text in project.files.items():
             learn(text, path)
@@ -203,10 +197,10 @@ def migrated(text: str) -> str:
     return text.replace("select name", "select title")
 
 
-def assert_second_plan(learned: str, reason: str, replayed: str = "") -> None:
+def assert_second_plan(learned: str, reason: str) -> None:
     """The files stay untouched, and the second recording creates no third plan."""
     before = files()
-    report = record(learned, replayed=replayed)
+    report = record(learned)
     assert re.search(f"{PATH} is unchanged, because .*{reason}", report), report
     assert f"the recording is in {SECOND}" in report
     assert before.items() <= files().items()
@@ -321,7 +315,7 @@ def test_an_edited_line_that_no_longer_works_stays_and_is_named() -> None:
 def test_a_recording_that_lacks_a_write_gets_a_second_plan(change: str) -> None:
     learn(plan("create", "tag"))
     edit("/tags", change)
-    assert_second_plan(plan("create"), "lacks shop.create_tag", replayed_from("create"))
+    assert_second_plan(plan("create"), "lacks shop.create_tag")
 
 
 def test_a_further_recording_updates_the_second_plan() -> None:
@@ -378,44 +372,6 @@ def test_the_unedited_overlaps_of_an_earlier_release_go_to_the_recorded_plan() -
     learn(plan("create", "update", has_overlaps=True))
     assert 'removed scenario "overlaps"' in record(plan("create", "update"))
     assert steps(saved()) == steps(plan("create", "update"))
-
-
-def only_explored_update() -> str:
-    """Return a plan of 0.8.0 whose load lacks a write of its overlaps."""
-    text = plan("create", "update", has_overlaps=True)
-    text = re.sub(r"(?s)  update_flow\(.*?}\n", "", re.sub(".*update_order by.*\n", "", text))
-    return text.replace("create_order 50%, update_flow 50%", "create_order 100%")
-
-
-def test_edited_overlaps_keep_their_operations_and_results() -> None:
-    learn(only_explored_update())
-    edit(r"(call shop.update_order\(id, u.*)", r'\1\n xfail lost-update by shop.update_order "T-2"')
-    before = saved()
-    record(plan("create"), replayed=replayed_from("create", "update"))
-    assert saved() == before
-
-
-def test_overlaps_go_only_if_the_recorded_plan_has_their_writes() -> None:
-    learn(only_explored_update())
-    assert_second_plan(plan("create"), "lacks shop.update_order", replayed_from("create"))
-    record(plan("create"), replayed=replayed_from("create", "update"))
-    assert "update_order" not in Path(PATH).read_text() + Path("p_requests.plan").read_text()
-
-
-def test_a_recorded_write_that_is_hard_to_repeat_stays_in_the_load() -> None:
-    learn(plan("create", "update"))
-    record(plan("create", "tag"), replayed=replayed_from("create", "update", "tag"))
-    assert steps(saved()) == steps(plan("create", "update", "tag"))
-    assert "mix create_order 33.5%, update_flow 33.5%, create_tag 33%" in saved()
-
-
-def test_the_flows_of_new_users_from_an_earlier_release_stay() -> None:
-    joins = "\nworkload joins on api {\n  client newcomer\n  mix join 100%\n}\n"
-    newcomer = '\nclient newcomer over http on port 80 {\n  join() POST "/users"\n}\n'
-    learn(plan("create").replace("run traffic", "run traffic, joins") + joins + newcomer)
-    before = saved()
-    record(plan("create"), replayed=replayed_from("create") + newcomer)
-    assert saved() == before
 
 
 def test_the_users_edits_stay() -> None:

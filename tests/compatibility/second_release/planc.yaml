@@ -1,2 +1,1 @@
-lint:
-  plugins: [acme]
+# The defaults apply.

@@ -13,7 +13,6 @@ import planc_runtime.api as planc
 from planc import pipeline
 from planc_runtime.plan.bytecode_facts import facts_of
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_vocabulary.scenario_facts import Facts, Feature
 
 ROOT = Path(__file__).parents[3]
@@ -126,7 +125,7 @@ def test_the_facts_in_an_edited_copy_of_a_module_are_ignored(tmp_path: Path) -> 
     [found] = declarations(tmp_path / "copy.py")
 
     assert found.facts.faults == {"crash"}
-    assert requirements_of(found.body).words == ("crash",)
+    assert found.requirements.words == ("crash",)
 
 
 def test_a_hand_written_body_may_branch_and_have_many_names() -> None:

@@ -183,7 +183,7 @@ def _merge(options: argparse.Namespace) -> int:
         return FINDINGS
     require_plans(parts, plan_digests(compiled))
     checkout = _sources(project)
-    for note in require_sources(parts, project.root, checkout):
+    for note in require_sources(parts, checkout):
         print(f"note: {note}", flush=True)
     gates, catalogue = _gates(options, project), read_catalogue(project)
     with lock_or_side_dir(reports) as directory:
@@ -337,7 +337,6 @@ class _Run:
     def _record_job(self, result: RunResult | None, *, is_finished: bool = True) -> None:
         job = describe_job(
             self.options,
-            self.project.root,
             self.reports.folder,
             self.compiled,
             self.selection,

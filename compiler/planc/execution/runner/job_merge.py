@@ -16,8 +16,8 @@ from pathlib import Path
 from planc.errors import UsageError, flag_of
 from planc.execution.runner.report_dir import LOG, as_usage_error
 from planc.execution.runner.result import NO_TESTS, RunProgress, RunResult
-from planc.execution.runner.source_comparison import SAME_SOURCES, require_same_sources
-from planc_host.source_snapshot import SourceSnapshot, git_tree
+from planc.execution.runner.source_comparison import require_same_sources
+from planc_host.source_snapshot import SourceSnapshot
 from planc_runtime.report import WORST_FIRST, read_run
 from planc_runtime.results.manifest import (
     DID_NOT_RUN,
@@ -33,7 +33,6 @@ from planc_runtime.results.manifest import (
 )
 from planc_runtime.results.merge import relocate_paths
 from planc_runtime.results.progress_messages import ErrorInTest
-from planc_runtime.results.sealing import make_portable
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.results.write_errors import explain_write_errors
 from planc_vocabulary.phrases import noun_for
@@ -47,8 +46,7 @@ class JobFolder:
     path: Path
     manifest: RunManifest
     job: Job
-    sources: SourceSnapshot | None
-    """It is None for a job of an earlier release."""
+    sources: SourceSnapshot
 
 
 def read_jobs(paths: Sequence[Path], target: Path) -> list[JobFolder]:
@@ -76,20 +74,9 @@ def require_plans(parts: Sequence[JobFolder], digests: Mapping[str, str]) -> Non
                 )
 
 
-def require_sources(parts: Sequence[JobFolder], root: Path, checkout: SourceSnapshot) -> list[str]:
+def require_sources(parts: Sequence[JobFolder], checkout: SourceSnapshot) -> list[str]:
     """Require that the jobs tested this checkout, and return notes on what was not compared."""
-    notes = require_same_sources({e.path: e.sources for e in parts if e.sources}, checkout)
-    earlier = [each for each in parts if each.sources is None]
-    tree = git_tree(root) if earlier else ""
-    for part in earlier:
-        if tree and part.job.tree and tree != part.job.tree:
-            raise UsageError(f"the job in {part.path} tested another commit", SAME_SOURCES)
-        compared = "plans and its commit" if tree and part.job.tree else "plans"
-        notes.append(
-            f"the job in {part.path} is from an earlier release, so only its {compared} were "
-            "compared with this checkout, and not the files that it tested"
-        )
-    return notes
+    return require_same_sources({each.path: each.sources for each in parts}, checkout)
 
 
 def merge_jobs(parts: Sequence[JobFolder], reports: Path) -> RunResult:
@@ -108,7 +95,6 @@ def merge_jobs(parts: Sequence[JobFolder], reports: Path) -> RunResult:
             for name in part.job.scenarios:
                 shutil.copytree(part.path / name, reports / name, symlinks=True, ignore=_unreadable)
                 relocate_paths(reports / name, _in_json(part.job.reports), _in_json(str(reports)))
-                make_portable(reports / name)  # An earlier release may have written it.
         logs = (each.path / LOG for each in parts)
         (reports / LOG).write_bytes(b"".join(each.read_bytes() for each in logs if each.is_file()))
         write_manifest(reports, manifest)
@@ -130,7 +116,7 @@ def _read(path: Path, target: Path) -> JobFolder:
     manifest = read_manifest(path)
     if manifest is None:
         raise UsageError(f"{path} is not the report folder of a job", _OWN_FOLDERS)
-    if (job := manifest.job) is None:
+    if (job := manifest.job) is None or not job.sources:
         cause = (
             manifest.because or "it was interrupted, or it was not a `planc run` of this version"
         )
@@ -141,8 +127,6 @@ def _read(path: Path, target: Path) -> JobFolder:
         raise UsageError(f"{path} lacks the result {min(lost)}", _OWN_FOLDERS)
     if foreign := found - set(job.scenarios):
         raise UsageError(f"{path} has the result {min(foreign)} of another job", _OWN_FOLDERS)
-    if not job.sources:
-        return JobFolder(path, manifest, job, None)
     if (sources := read_sources(path, job)) is None:
         raise UsageError(f"{path} lacks the {SOURCES} of its job", _OWN_FOLDERS)
     return JobFolder(path, manifest, job, SourceSnapshot.decode(sources))
@@ -162,9 +146,6 @@ def _differences(one: Job, other: Job) -> Iterator[str]:
         yield f"the plan {min(plans)[0]}"
     if one.shard and one.tests != other.tests:
         yield "the selected scenarios"
-    # Jobs that recorded their sources are compared file by file.
-    if one.tree and other.tree and one.tree != other.tree and not (one.sources and other.sources):
-        yield "their commit"
 
 
 def _require_all_shards(parts: Sequence[JobFolder]) -> None:

@@ -11,12 +11,10 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
-from planc.optional.init.printing.merging.plan_index import PlanIndex, calls_of
-from planc.optional.init.printing.merging.plan_items import Item, NotMerged
-from planc.optional.init.printing.merging.topics import checksums_of
+from planc.optional.init.printing.merging.plan_index import PlanIndex
+from planc.optional.init.printing.merging.plan_items import NotMerged
 from planc.optional.init.printing.plan_files import PlanFiles
 from planc.optional.init.project_files import StackProject, errors_in
-from planc.optional.init.recorded_plan.plan_printer import RecordedPlan
 from planc.optional.init.recording_again import SECOND_PLAN, SavedPlan
 from planc.optional.init.starting.stack_session import NotObserved
 
@@ -59,44 +57,6 @@ class RecordedPlanFiles:
         update, texts = saved.updated(text)
         self.notes += update.warnings
         return texts
-
-
-def fitting_plan(
-    root: Path, main: str, use: str, plan_of: Callable[..., RecordedPlan]
-) -> RecordedPlan:
-    """Return a plan with a line for each action, unless an edited one has a line for each request.
-
-    Release 0.9 wrote such plans. An edit fits only the lines in which it was made.
-    """
-    plan = plan_of()
-    saved = (PlanFiles(root, path) for path in itertools.islice(_recorded_plan_paths(main), 2))
-    files = next(filter(_has_recorded_plan, saved), None)
-    if files is None or plan.replayed.actions is None or not _is_edited(files):
-        return plan
-    in_requests, offered = plan_of(in_actions=False), files.checksums().offered
-
-    def shared_lines(candidate: RecordedPlan) -> int:
-        with suppress(NotMerged):
-            return len(checksums_of(PlanIndex({main: candidate.text(use)})).offered & offered)
-        return 0
-
-    if shared_lines(in_requests) <= shared_lines(plan):
-        return plan
-    plan.replayed.notes.append(
-        f"{files.plan} keeps a line for each request, because it has your edits; "
-        "for a line for each action, delete the plan and record again"
-    )
-    return in_requests
-
-
-def _is_edited(files: PlanFiles) -> bool:
-    plan = PlanIndex(files.existing())
-    return checksums_of(plan) != files.checksums() or any(map(_has_own_mark, plan.items()))
-
-
-def _has_own_mark(line: Item) -> bool:
-    """The only comment that `planc init` puts after a line is that of an incident."""
-    return bool(line.mark) and bool(calls_of(line.node) or line.name)
 
 
 def _recorded_plan_paths(main: str) -> Iterator[str]:

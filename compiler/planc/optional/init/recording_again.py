@@ -27,14 +27,13 @@ class SavedPlan:
         self._root, self._project, self.files = root, project, PlanFiles(root, path)
         self.texts, self._sums = self.files.existing(), self.files.checksums()
 
-    def updated(self, text: str, recorded_plan: str = "") -> tuple[PlanUpdate, dict[str, str]]:
+    def updated(self, text: str) -> tuple[PlanUpdate, dict[str, str]]:
         """Return the update with a new plan's text, and the files to save. Raises NotMerged."""
         files = self.files
         if not self._sums.written:
             raise NotMerged(f"planc has no checksums in {files.sums} to recognize your edits")
         new = files.split(text) if files.requests in self.texts else {files.plan: text}
-        beside = PlanIndex({"recorded": recorded_plan} if recorded_plan else {})
-        update = PlanUpdate(self.texts, self._sums, PlanIndex(new), beside)
+        update = PlanUpdate(self.texts, self._sums, PlanIndex(new))
         texts = update.texts
         unsaved = self._project.unsaved | texts
         project = replace(self._project, plan_path=files.plan, unsaved=unsaved)
@@ -44,15 +43,9 @@ class SavedPlan:
 
 
 def record_again(
-    sessions: StackSessions,
-    project: StackProject,
-    announce: Callable[[str], None],
-    recorded_plan: str = "",
+    sessions: StackSessions, project: StackProject, announce: Callable[[str], None]
 ) -> None:
-    """Update the first load that can take the project's new one, or else find it a free path.
-
-    `recorded_plan` is the plan of the same recording.
-    """
+    """Update the first load that can take the project's new one, or else find it a free path."""
     first, learned = project.plan_path, project.files.pop(project.plan_path)
     further = (f"{first.removesuffix('.plan')}_{number}.plan" for number in itertools.count(2))
     for path in itertools.chain([first], further):
@@ -62,7 +55,7 @@ def record_again(
             break
         try:
             saved = SavedPlan(sessions.root, project, path)
-            update, texts = saved.updated(learned, recorded_plan)
+            update, texts = saved.updated(learned)
         except NotMerged as reason:
             project.report.append(f"warning: {path} is unchanged, because {reason}")
             continue

@@ -46,8 +46,6 @@ _SILENCE = 2.0
 _FIRST_POLL, _LONGEST_POLL, _HOLD_POLL = 0.05, 1.0, 0.1
 _WATCHED = 30.0
 """Seconds after which a load is no longer polled for an operation that it hardly sends."""
-_STATES_EXPECTED_ERRORS = 6
-"""The first version of modules with `Feature.EXPECTS_ERRORS`."""
 
 
 def proves_operations(config: ScenarioConfig) -> bool:
@@ -62,11 +60,7 @@ def proves_operations(config: ScenarioConfig) -> bool:
         return False
     if {Feature.HISTORY, Feature.PYTHON} <= facts.features and not facts.properties:
         return False
-    if not ERROR_MEASURES.isdisjoint(facts.measures):
-        is_known = config.declaration.plan.version >= _STATES_EXPECTED_ERRORS
-        if Feature.EXPECTS_ERRORS in facts.features or not is_known:
-            return False
-    return True
+    return Feature.EXPECTS_ERRORS not in facts.features or ERROR_MEASURES.isdisjoint(facts.measures)
 
 
 def needs_proof(action: Action) -> bool:

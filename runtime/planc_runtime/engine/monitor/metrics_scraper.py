@@ -40,7 +40,6 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.requests import Command, Http, Python
-from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.undecodable_body import Undecodable
 from planc_vocabulary.additions import Added
@@ -107,7 +106,7 @@ class MetricsScraper:
 
     @cached_property
     def _is_required(self) -> bool:
-        is_used = REQUIRED_BY in requirements_of(self.config.declaration.body).words
+        is_used = REQUIRED_BY in self.config.declaration.requirements.words
         return is_used and not self.config.omits_measures
 
     def watch(self, nodes: Iterable[ClusterNode]) -> None:

@@ -15,7 +15,6 @@ from planc_runtime.errors import NotSupported, PlancError
 from planc_runtime.faults.target_resolver import resolve_nodes
 from planc_runtime.interfaces.backend import HasProbes, World
 from planc_runtime.plan.expr import Expr
-from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.scenario_runs import Run
 
@@ -37,7 +36,7 @@ class ResourceGauges:
     def begin(self) -> None:
         if self._config.run is Run.STRESS:
             return
-        if not REQUIRED_BY.isdisjoint(requirements_of(self._config.declaration.body).words):
+        if not REQUIRED_BY.isdisjoint(self._config.declaration.requirements.words):
             self._task = asyncio.create_task(self._watch(), name="gauges")
 
     async def close(self) -> None:

@@ -21,9 +21,7 @@ def find_backend(name: str) -> Backend:
     if name not in points:
         known = ", ".join(sorted({*BUILT_IN, *points}))
         raise CannotRun(f"there is no backend {name!r}", help=f"there are: {known}")
-    from planc_runtime.backends.legacy_plugin_adapter import adapt
-
-    return adapt(_load_plugin(points[name]))
+    return _load_plugin(points[name])
 
 
 def _load_plugin(point: EntryPoint) -> Backend:

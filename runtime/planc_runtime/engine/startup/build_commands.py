@@ -26,7 +26,6 @@ from planc_runtime.engine.startup.withheld_builds import (
     Stores,
     forbidding_old_files,
     has_expired,
-    require_no_leftovers,
     require_real_files,
     stores_of,
     withheld_files,
@@ -89,8 +88,6 @@ def provide_builds(services: Sequence[Service], config: ScenarioConfig) -> None:
             use.lock.enter_context(_locked(users, shared=True))
     use.services.update(keys)
     use.withheld = withheld
-    if stores:
-        require_no_leftovers(config)
 
 
 def require_own_build(launch: Launch, service: Service, config: ScenarioConfig) -> None:

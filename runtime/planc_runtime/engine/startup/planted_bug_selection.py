@@ -6,13 +6,11 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from planc_runtime.engine.nodes.template_rendering import plain
-from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.entities import PlantedBug, Service
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.scope import Scope
-from planc_vocabulary.scenario_facts import Feature
 
 
 def planted(service: Service, wanted: Sequence[str]) -> PlantedBug | None:
@@ -52,23 +50,3 @@ def parameters(
     chosen.update({name: v for name, v in settings.items() if name in service.params})
     chosen.update(plant.params if plant else {})
     return {name: plain(value, scope) for name, value in chosen.items()}
-
-
-def check_plant(config: ScenarioConfig) -> None:
-    """Raise CannotRun if no service of the scenario has the requested planted bug."""
-    plant = config.options.plant
-    if config.declaration.plan.version > 1:
-        # The compiler has checked this, including clusters that the scenario starts itself.
-        return
-    services = {m.service for cluster in config.declaration.clusters for m in cluster.members}
-    own_clusters = Feature.OWN_CLUSTER in config.declaration.facts.features
-    if (
-        plant
-        and not own_clusters
-        and not any(bug in each.plants for each in services for bug in config.options.plants)
-    ):
-        known = sorted({name for service in services for name in service.plants})
-        raise CannotRun(
-            f"no service of this scenario has a planted bug {plant!r}",
-            help=f"there are: {', '.join(known) or 'none'}",
-        )

@@ -10,7 +10,7 @@ from typing import NamedTuple, Protocol, TypeVar
 
 from planc_host import optional_parts
 from planc_host.bundled_libraries import BUNDLED_FOLDER
-from planc_host.output_folders import BUILD_OUTPUTS, repository_of
+from planc_host.output_folders import repository_of
 from planc_host.platform_support import LINUX, host_system
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.build_watch import key_of, place_of
@@ -19,9 +19,6 @@ from planc_runtime.plan.entities import Client
 from planc_runtime.plan.library_loader import declared
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_vocabulary.scenario_facts import Feature
-
-_OF_RELEASE_8 = ""
-"""The name of the one store that all builds shared in release 0.8.0."""
 
 _DELETE_OUTPUTS = "delete the outputs of your own build once, so that planc may write them"
 
@@ -128,23 +125,6 @@ def _old_files(name: str | None, root: Path) -> dict[str, str]:
         and not os.path.islink(path)
         for form in (path, *optional_parts.compiled_forms(path))
     }
-
-
-def require_no_leftovers(config: ScenarioConfig) -> None:
-    """Raise BuildFailed for a file that 0.8.0 has withheld, and no build has written again.
-
-    It may be another plan's, or an output that this incremental build takes to be up to date.
-    Neither version is safe to test.
-    """
-    repository = repository_of(config.root.resolve())
-    written = withheld_files(config.builds.withheld, config.root)
-    for path in withheld_files(_OF_RELEASE_8, config.root):
-        if path not in written and Path(path).is_relative_to(repository):
-            raise BuildFailed(
-                f"{os.path.relpath(path, config.root)} may be stale, because planc 0.8.0 has "
-                "withheld a newer version of it",
-                help=f"make one clean build, and then delete {BUILD_OUTPUTS}",
-            )
 
 
 def _store(name: str | None, root: Path) -> _Store | None:

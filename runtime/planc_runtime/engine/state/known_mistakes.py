@@ -128,7 +128,7 @@ def _is_ordinary(config: ScenarioConfig) -> bool:
 def _preparation(config: ScenarioConfig) -> str:
     """Name what a backend prepares the nodes for, or return "" if they start as usual."""
     declaration = config.declaration
-    kinds = {*fault_kinds_in(declaration.body), *config.options.prepared_faults}
+    kinds = {*fault_kinds_in(declaration), *config.options.prepared_faults}
     features = declaration.facts.features & {Feature.OVERLAPS}
     return " ".join(sorted({*(kinds - _NEED_NO_PREPARATION), *map(str, features)}))
 

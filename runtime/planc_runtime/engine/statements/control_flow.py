@@ -96,7 +96,7 @@ class ControlFlow:
     ) -> Awaitable[None]:
         """Start an invariant, and return the wait for its first observation.
 
-        This is no coroutine, because the modules of earlier releases do not await it.
+        This is no coroutine, so that an edited module that forgets `await` still has its check.
         """
         monitor = self.conditions.monitor(condition, wanted, location)
         if self.timeline is not None:

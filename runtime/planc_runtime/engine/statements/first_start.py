@@ -27,7 +27,7 @@ async def faults_at_first_start(
     declaration: ScenarioDeclaration, parameters: Mapping[str, Any]
 ) -> Sequence[Action]:
     """Return the triggered faults of the first statement if it has that form."""
-    if not {AT_STEP, "start"} <= set(fault_kinds_in(declaration.body)):
+    if not {AT_STEP, "start"} <= set(fault_kinds_in(declaration)):
         return ()
     first: Any = _FirstStatement()
     with contextlib.suppress(_Reached):

@@ -44,7 +44,6 @@ from planc_runtime.plan.entities import Service
 from planc_runtime.plan.environment_variables import env
 from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.library_loader import folders_of
-from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_runtime.plan.scope import Scope
 
 if TYPE_CHECKING:
@@ -114,7 +113,7 @@ class UserCode:
         """
         for name in self.config.declaration.variables:
             env(name).value(Scope())
-        requirements = requirements_of(self.config.declaration.body)
+        requirements = self.config.declaration.requirements
         probes = [(e, each) for e in dict.fromkeys(services) for each in probe_functions(e)]
         if self._uses_processes and probes and (requirements.clients or requirements.functions):
             # The second Python process starts while the first one imports.

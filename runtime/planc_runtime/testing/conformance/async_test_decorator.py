@@ -10,7 +10,6 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.backends.legacy_plugin_adapter import adapt
 from planc_runtime.interfaces.backend import Backend, Settings, World
 from planc_runtime.testing.cluster_fixture import ClusterFixture
 
@@ -40,7 +39,7 @@ def scenario(
                 return missing
 
             settings = Settings(seed=7, directory=tmp_path, faults=frozenset(capabilities))
-            missing = adapt(backend).execute(settings, main)
+            missing = backend.execute(settings, main)
             if missing:
                 pytest.skip(f"backend {backend.name!r} cannot {', '.join(sorted(missing))}")
 

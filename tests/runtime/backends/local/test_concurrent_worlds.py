@@ -50,7 +50,7 @@ def test_twenty_nodes_at_once(tmp_path: Path) -> None:
 
     async def main(world: Any) -> None:
         scene = ClusterFixture(world)
-        scene.place(*names)
+        await scene.create(*names)
         await asyncio.gather(*(scene.restart(name) for name in names))
         assert (
             await asyncio.gather(*(scene.request(name, "echo x") for name in names)) == ["x"] * 20

@@ -206,7 +206,7 @@ def test_a_node_that_cannot_enter_its_host_is_refused_with_the_reason(
     play: Play, tmp_path: Path
 ) -> None:
     async def main(scene: ClusterFixture) -> None:
-        scene.place("n1")
+        await scene.create("n1")
         (tmp_path / "names/n1.hosts").unlink()
         with pytest.raises(CannotRun, match="'n1': cannot enter its host: mount /etc/hosts"):
             await scene.node("n1").start(scene.launch("n1"))

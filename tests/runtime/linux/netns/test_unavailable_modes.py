@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from planc_host.network_mode_variable import VARIABLES
+from planc_host.network_mode_variable import VARIABLE
 from planc_runtime.optional.linux.detection.network_setup_hints import remedies
 from support import denied
 
@@ -135,13 +135,11 @@ def test_the_doctor_prints_one_line_per_backend() -> None:
     assert "tests/" not in done.stdout
 
 
-@pytest.mark.parametrize("variable", VARIABLES)
-def test_either_variable_forces_a_mode_and_is_named_in_the_fix(variable: str) -> None:
-    others = {name: value for name, value in os.environ.items() if name not in VARIABLES}
-    environment = {**others, variable: "loopback"}
+def test_the_variable_forces_a_mode_and_is_named_in_the_fix() -> None:
+    environment = {**os.environ, VARIABLE: "loopback"}
     found = _examined(subprocess.run(DOCTOR, env=environment, capture_output=True, text=True))
     assert found["rung"] == "loopback"
-    assert found["remedies"][0] == f"unset {variable}, which forces this network mode"
+    assert found["remedies"][0] == f"unset {VARIABLE}, which forces this network mode"
 
 
 def test_a_seccomp_filter_suggests_container_options(tmp_path: Any) -> None:

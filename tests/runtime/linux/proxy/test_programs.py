@@ -94,7 +94,7 @@ time.sleep(60)
 
 async def serve(scene: ClusterFixture, name: str, host: str, port: int) -> str:
     """Start a server that responds with its name and its peer's address. Return its address."""
-    scene.place(name)
+    await scene.create(name)
     argv = (sys.executable, "-c", SERVER, host, str(port), name)
     await scene.node(name).start(replace(scene.launch(name), entry=None, argv=argv))
     placement = scene.node(name).placement
@@ -106,7 +106,7 @@ async def request(
     scene: ClusterFixture, name: str, host: str, port: int, within: float = 20.0
 ) -> str:
     """Connect from a new node and return the response."""
-    scene.place(name)
+    await scene.create(name)
     argv = (sys.executable, "-c", ASK, host, str(port), str(within))
     await scene.node(name).start(replace(scene.launch(name), entry=None, argv=argv))
     await scene.node(name).wait_exit()
@@ -138,7 +138,7 @@ def test_localhost_is_the_node_itself(play: Play) -> None:
     """A program and the one it starts: the server stays, a second one asks it over localhost."""
 
     async def main(scene: ClusterFixture) -> None:
-        scene.place("n1")
+        await scene.create("n1")
         log = scene.node("n1").placement.log
         serving = f"'{sys.executable}' -c \"$1\" 0.0.0.0 8080 n1 & until grep -q bound '{log}'"
         asking = f"exec '{sys.executable}' -c \"$2\" 127.0.0.1 8080 20"
@@ -152,7 +152,7 @@ def test_localhost_is_the_node_itself(play: Play) -> None:
 def test_a_closed_port_is_refused_at_once_unless_partitioned(play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
-        scene.place("n1", "n2")
+        await scene.create("n1", "n2")
         address = scene.node("n2").placement.address
         assert await request(scene, "n3", address, 8080) == f"error {errno.ECONNREFUSED}"
         lease = await world.impair(frozenset({("n2", "n4"), ("n4", "n2")}), LinkRule(cut=True))
@@ -168,7 +168,7 @@ def test_a_datagram_comes_from_the_node_that_sent_it(play: Play, manner: str) ->
 
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
-        scene.place("n1", "n2")
+        await scene.create("n1", "n2")
         for name, source in [("n1", HEAR), ("n2", SAY)]:
             address = scene.node("n1").placement.address
             argv = (sys.executable, "-c", source, address, manner)

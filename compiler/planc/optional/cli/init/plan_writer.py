@@ -18,7 +18,7 @@ from planc.optional.init.printing.verdict_gaps import NO_WRITE
 from planc.optional.init.project_files import StackProject, complete_replays, observe_project
 from planc.optional.init.recorded_plan.plan_printer import RecordedPlan
 from planc.optional.init.recorded_plan.session import RecordedPlanSession
-from planc.optional.init.recorded_plan_files import RecordedPlanFiles, fitting_plan, load_path
+from planc.optional.init.recorded_plan_files import RecordedPlanFiles, load_path
 from planc.optional.init.recording.exchanges import GRPC, Recording
 from planc.optional.init.recording.kept_recording import KeptRecording
 from planc.optional.init.recording.sources import Source
@@ -102,17 +102,15 @@ class PlanWriter:
         if session.replayed is None or session.recording is None:
             return None
         assert project.plan is not None
-        plan_of = partial(
-            RecordedPlan,
-            session.replayed,
-            project.plan.stack,
-            project.plan.facts.jobs,
-            session.jobs,
-            self._missing,
-            is_guessed=session.recording.is_guessed,
-        )
         try:
-            return fitting_plan(self._root, self._main, project.use, plan_of)
+            return RecordedPlan(
+                session.replayed,
+                project.plan.stack,
+                project.plan.facts.jobs,
+                session.jobs,
+                self._missing,
+                is_guessed=session.recording.is_guessed,
+            )
         except Unprintable as error:
             raise NotObserved(f"a plan cannot express a request: {error}") from error
 
@@ -158,8 +156,7 @@ class PlanWriter:
         guesses = observe_project(self._sessions, project, self._missing, replayed, announce)
         assert project.plan is not None
         if self._main_must_stay if path == self._main else (self._root / path).exists():
-            recorded_text = beside.text(project.use) if beside else ""
-            record_again(self._sessions, project, announce, recorded_text)
+            record_again(self._sessions, project, announce)
         elif beside and beside.can_stand_alone and project.plan.gaps == [NO_WRITE]:
             note = (
                 f"{path} is not written, because a load could check none of these writes; "

@@ -52,10 +52,8 @@ class RecordedPlan:
         missing: Mapping[str, str],
         *,
         is_guessed: bool = False,
-        in_actions: bool = True,
     ) -> None:
-        """Without `in_actions`, each request has a line, as in the plans of release 0.9."""
-        self._printed = replayed.actions if in_actions and replayed.actions else replayed
+        self._printed = replayed.actions or replayed
         self.replayed, self._stack, self._jobs, self._missing = replayed, stack, jobs, missing
         self._exited, self._is_guessed = exited, is_guessed
         self._names = StackNames(stack)

@@ -64,7 +64,7 @@ class LostData(Defect):
     def __init__(self, settings: ControlSettings, run: Run) -> None:
         super().__init__(settings, run)
         self._snapshots = Snapshots(run)
-        self._triggers = HEALED_BY_START.intersection(fault_kinds_in(run.declaration.body))
+        self._triggers = HEALED_BY_START.intersection(fault_kinds_in(run.declaration))
         self._unsaved = False
         self._written: set[tuple[str, Hashable]] = set()
         self._erased: set[tuple[str, Hashable]] = set()

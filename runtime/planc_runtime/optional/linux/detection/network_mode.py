@@ -17,7 +17,6 @@ from pathlib import Path
 from typing import Any
 
 from planc_host.network_mode_variable import VARIABLE as VARIABLE
-from planc_host.network_mode_variable import active_variable
 from planc_host.platform_support import with_backend
 from planc_runtime.errors import CannotRun
 from planc_runtime.optional.linux.detection.network_setup_hints import remedies
@@ -63,19 +62,18 @@ def select(wanted: str | None = None) -> NetworkMode:
 
     Raises CannotRun if a forced mode is unknown or not available.
     """
-    variable = active_variable() or VARIABLE
-    wanted = wanted or os.environ.get(variable)
+    wanted = wanted or os.environ.get(VARIABLE)
     if not wanted:
         return _best()
     if wanted not in MODES:
         raise CannotRun(
             f"there is no network mode {wanted!r}",
-            help=f"{variable} is one of {', '.join(MODES)}",
+            help=f"{VARIABLE} is one of {', '.join(MODES)}",
         )
     mode = probe(wanted)
     if wanted != LOOPBACK and not mode.capabilities:
         raise CannotRun(
-            f"{variable} selects the network mode {wanted!r}, which this host does not allow: "
+            f"{VARIABLE} selects the network mode {wanted!r}, which this host does not allow: "
             f"{mode.missing['partition']}",
             help="unset it and run `planc doctor` for a fix",
         )
@@ -122,8 +120,8 @@ def refusals(selected: NetworkMode) -> list[str]:
 def fixes(selected: NetworkMode) -> list[str]:
     """Return the ways to what a mode lacks, with the most likely one first."""
     found = remedies(refusals(selected))
-    if (variable := active_variable()) and selected.missing:
-        found.insert(0, f"unset {variable}, which forces this network mode")
+    if os.environ.get(VARIABLE) and selected.missing:
+        found.insert(0, f"unset {VARIABLE}, which forces this network mode")
     return found
 
 

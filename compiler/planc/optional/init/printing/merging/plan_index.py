@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 from planc.optional.init.printing.merging.operation_shapes import is_same_write, is_write, shape
@@ -113,17 +113,3 @@ class PlanIndex:
         """Return the operations that have a check or a probe."""
         lines = (line for block in self.blocks.values() for line in block.walk())
         return set(filter(None, map(self.subject, lines)))
-
-    def lines_for(self, writes: Collection[OperationName]) -> Iterator[Item]:
-        """Yield the lines with which a load sends or checks some writes."""
-        workloads = {
-            workload.name
-            for workload in self.declared(n.Workload)
-            if any(self.purpose(name) in writes for name in self.mix(workload))
-        }
-        for top in (top for top in self.declared() if not all_of(n.ExploreTogether, top.node)):
-            for line in top.walk():
-                is_mix = isinstance(line.node, n.Mix) and top.name in workloads
-                is_run = isinstance(line.node, n.Run) and line.names & workloads
-                if is_mix or is_run or self.subject(line) in writes:
-                    yield line

@@ -23,11 +23,7 @@ _DECLARATIONS = n.Operation | n.Client | n.Workload | n.FaultDeclaration
 
 
 class PlanUpdate:
-    """`recorded_plan` is the plan of the same recording if `new` is a load. It may be empty."""
-
-    def __init__(
-        self, existing: Mapping[str, str], sums: Checksums, new: PlanIndex, recorded_plan: PlanIndex
-    ) -> None:
+    def __init__(self, existing: Mapping[str, str], sums: Checksums, new: PlanIndex) -> None:
         old, before = PlanIndex(existing), PlanIndex(existing)
         sums.attribute(old.declared())
         self.warnings: list[str] = []
@@ -37,7 +33,7 @@ class PlanUpdate:
         """The lines that `planc init` has put into the plan. Their details may be edited."""
         # A text that the new plan takes from an edit must still count as an edit next time.
         fresh = checksums_of(new)
-        self._new = new = self._with_all_writes(new, recorded_plan)
+        self._new = new = self._with_all_writes(new)
         self._topics |= topics(new)
         self._pairs: dict[Item, Item] = {}
         """The existing counterpart of each new line."""
@@ -64,21 +60,15 @@ class PlanUpdate:
             if item.name in unused and not item.is_unedited:
                 self.warnings.append(f"{name} has your edits, but the plan no longer uses it")
 
-    def _with_all_writes(self, new: PlanIndex, recorded_plan: PlanIndex) -> PlanIndex:
+    def _with_all_writes(self, new: PlanIndex) -> PlanIndex:
         """Make sure that no write of the plan, and no edit about one, goes out of use."""
         old = self._old
         learned = (name for name, item in old.operations.items() if item in self._offered)
         writes = list(filter(old.is_write, learned))
         successors = successors_of(writes, old, new)
-        others = [] if old.checks_no_write else [name for name in writes if name not in successors]
-        # The lines of a write cannot stay if the new plan has given its name to another one.
-        kept = [
-            name
-            for name in others
-            if name not in new.operations and recorded_plan.names_of(old.operation(name))
-        ]
-        if lacking := [str(name) for name in others if name not in kept]:
-            raise NotMerged(f"the recording lacks {', '.join(lacking)}")
+        lacking = [str(name) for name in writes if name not in successors]
+        if lacking and not old.checks_no_write:
+            raise NotMerged(f"the plan of the recording lacks {', '.join(lacking)}")
         edited = (line for line in old.items() if line.author is Author.USER or line.mark)
         names = {name for line in edited for name in line.names}
         for write, successor in successors.items():
@@ -87,9 +77,6 @@ class PlanUpdate:
             is_replaced = old.operations[write].author is Author.INIT
             if is_replaced and not new.names_of(old.operation(write)):
                 self.warnings.append(f"{write} now sends another request, as in the recording")
-        # Release 0.8.0 also learned writes that are hard to repeat. Their lines stay like edits.
-        for line in old.lines_for(kept):
-            line.author = Author.USER
         return new if new.is_recorded else with_spelled_texts(new, old, successors)
 
     def _pair(self, own_block: Item, new_block: Item) -> None:
