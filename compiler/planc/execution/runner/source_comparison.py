@@ -16,13 +16,14 @@ from planc_host.source_changes import (
     agree,
     differing_untracked,
     is_source,
-    listed,
     matches,
     tracked,
     version_of,
 )
 from planc_host.source_snapshot import ABSENT, SourceSnapshot
+from planc_vocabulary.phrases import first_few
 
+_MAX_LISTED = 3
 SAME_SOURCES = "run the jobs again on this commit, or merge in a checkout of theirs"
 
 
@@ -37,7 +38,7 @@ def require_same_sources(
                 name in e.edited | e.untracked for e in (job, checkout) for name in names
             )
             raise UsageError(
-                f"the job in {path} tested other sources than this checkout has: {listed(names)}",
+                f"the job in {path} tested other sources than this checkout has: {_few(names)}",
                 SAME_SOURCES
                 + "; commit edits, and let git ignore the files that a build writes" * is_local,
             )
@@ -82,11 +83,15 @@ def _notes(
     known = [tracked(each) | each.untracked.keys() for each in everyone]
     untracked = {name for each in everyone for name in each.untracked} - written
     if names := sorted(e for e in untracked if is_source(e) and any(e not in k for k in known)):
-        yield f"untracked sources that only some jobs have were not compared: {listed(names)}"
+        yield f"untracked sources that only some jobs have were not compared: {_few(names)}"
     if names := sorted(e for job in jobs for e in differing_untracked(job, checkout, written)):
-        yield f"untracked files that differ were taken for the outputs of builds: {listed(names)}"
+        yield f"untracked files that differ were taken for the outputs of builds: {_few(names)}"
     inputs = {name for each in everyone for name in tracked(each)}
     if names := sorted(e for e in written if e in inputs or (is_source(e) and e in known[-1])):
-        yield f"files that changed while a job ran were not compared: {listed(names)}"
+        yield f"files that changed while a job ran were not compared: {_few(names)}"
     if not all(each.is_complete for each in everyone):
         yield "there are too many untracked files, so only the first ones were compared"
+
+
+def _few(names: list[str]) -> str:
+    return first_few(dict.fromkeys(names), _MAX_LISTED)
