@@ -1,11 +1,9 @@
-"""Reader of CSV (RFC 4180), as spreadsheets save it and as people type it.
-
-The module `csv` does not tell which cells were quoted, and so cannot drop only the spaces that
-align a typed file. It also rejects a space after a closing quote.
-"""
+"""Reader of CSV (RFC 4180), as spreadsheets save it and as people type it."""
 
 from __future__ import annotations
 
+import csv
+import io
 import re
 from collections.abc import Iterator
 from itertools import islice, zip_longest
@@ -21,7 +19,6 @@ from planc_formats.case_files.records import (
     variable_of,
 )
 
-_QUOTED = r'"((?:[^"]|"")*+)"'
 _DECLARED_SEPARATOR = re.compile(r"sep=([,;\t|])(?=\n)")
 _FIRST_SEPARATOR = re.compile(r'\s*+(?:"[^"]*"|[^\n",;\t|])*+([,;\t|])')
 
@@ -31,7 +28,7 @@ def csv_records(text: str, reading: Reading) -> Iterator[Record]:
     declared = _DECLARED_SEPARATOR.match(text)
     found = declared or _FIRST_SEPARATOR.match(text)
     separator = found[1] if found else ","
-    all_rows = _rows(text, declared.end() if declared else 0, re.escape(separator))
+    all_rows = _rows(text[declared.end() :] if declared else text, separator)
     header = next((row for row in all_rows if not _is_empty(row)), [Cell(1, "")])
     titles = [each.text.strip() for each in header]
     names = [e and variable_of(e.removesuffix(AS_TEXT), header[0].line) for e in titles]
@@ -75,26 +72,32 @@ def _cases(rows: Iterator[list[Cell]], width: int, reading: Reading) -> Iterator
         reading.warn(BadCaseFile(left_out[0].line, message, help))
 
 
-def _rows(text: str, position: int, separator: str) -> Iterator[list[Cell]]:
-    space = rf"[^\S\n{separator}]*+"
-    cell = re.compile(
-        rf'(?:{space}{_QUOTED}{space}|(?!{space}")([^\n{separator}]*+))(?:({separator})|\n|\Z)'
-    )
-    line = 1
-    while position < len(text):
-        first_line, cells, has_more = line, [], True
-        while has_more:
-            if (match := cell.match(text, position)) is None:
-                raise BadCaseFile(
-                    line,
-                    "a cell begins with a quote, but does not end with one",
-                    'enclose the whole cell in quotes, and write `""` for a quote inside it',
-                )
-            quoted, plain, has_more = match[1], match[2], bool(match[3])
-            written = plain if quoted is None else quoted.replace('""', '"')
-            cells.append(Cell(first_line, written, is_quoted=quoted is not None))
-            position, line = match.end(), line + match[0].count("\n")
-        yield cells
+def _rows(text: str, separator: str) -> Iterator[list[Cell]]:
+    lines = io.StringIO(_without_spaces_around_quotes(text, separator)).readlines()
+    csv.field_size_limit(max(csv.field_size_limit(), len(text)))
+    reader, start = csv.reader(lines, delimiter=separator, strict=True), 0
+    try:
+        for row in reader:
+            # `csv` does not tell which cells were quoted.
+            source = "".join(lines[start : reader.line_num])
+            yield [Cell(start + 1, each, _in_quotes(each) in source) for each in row or [""]]
+            start = reader.line_num
+    except csv.Error:
+        raise BadCaseFile(
+            start + 1,
+            "a cell begins with a quote, but does not end with one",
+            'enclose the whole cell in quotes, and write `""` for a quote inside it',
+        ) from None
+
+
+def _without_spaces_around_quotes(text: str, separator: str) -> str:
+    """People align quoted cells too, but `csv` needs the quotes next to the separators."""
+    space, inside = rf"[^\S\n{separator}]*+", rf"[^\n{separator}]"
+    return re.sub(rf'(?<!{inside}){space}("(?:[^"]|"")*+"){space}(?!{inside})', r"\1", text)
+
+
+def _in_quotes(cell: str) -> str:
+    return '"' + cell.replace('"', '""') + '"'
 
 
 def _require_fit(cells: list[Cell], names: list[str], header_line: int) -> None:
