@@ -45,6 +45,7 @@ _NESTED = "x-0: &a0 [a]\n" + "".join(f"x-{i}: &a{i} [*a{i - 1}]\n" for i in rang
 BOMBS = {
     "aliases": service(top=_ALIASES),
     "nested-aliases": service(top=_NESTED),
+    "cycle": service(top="x-a: &a [*a]"),
     "depth": service(top="x-a: " + "[" * 50_000 + "]" * 50_000),
     "size": service(top="#" * 3_000_000),
     "variables": service() | {".env": "A=aaaaaaaa\n" + "A=$A$A$A$A\n" * 40},
@@ -64,6 +65,14 @@ def test_input_past_a_limit_is_refused(name: str, tmp_path: Path) -> None:
     assert any(word in messages[0] for word in ("more than", "larger than", "too long", "depth")), (
         messages
     )
+
+
+def test_tabs_and_anchors_are_read_as_compose_reads_them(tmp_path: Path) -> None:
+    text = "x-a: &u first\nx-b: &u no\t# comment\n---\n"
+    text += "services:\n  a:\n    image:\tx\t\n    user: *u\n"
+    stack = read(tmp_path, {"compose.yaml": text})
+    assert found(stack) == []
+    assert [stack.services["a"].settings[key] for key in ("image", "user")] == ["x", "no"]
 
 
 @pytest.mark.parametrize(

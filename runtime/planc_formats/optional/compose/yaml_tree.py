@@ -1,7 +1,8 @@
-"""Parser that turns YAML 1.2 into a tree whose nodes know their location.
+"""The nodes of a Compose file, which know their location, and their conversion from PyYAML's.
 
-PyYAML supplies the events. Its own composer is not used, because it resolves scalars as YAML 1.1
-(`no`, `22:22`), accepts duplicate keys and does not bound the expansion of aliases.
+PyYAML parses and composes. Its constructor is not used, because it drops the locations, resolves
+scalars as YAML 1.1 (`no`, `22:22`) and accepts duplicate keys. ruamel.yaml has none of these flaws,
+but it rejects a tab after a key or a value, which Compose accepts.
 """
 
 from __future__ import annotations
@@ -12,6 +13,8 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 import yaml
+from yaml.composer import Composer, ComposerError
+from yaml.resolver import BaseResolver
 
 from planc_formats.optional.compose.problems import ComposeError, Location, Problem
 
@@ -20,6 +23,7 @@ MAX_CHARACTERS = 16 * 2**20
 MAX_DEPTH = 50
 
 _LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+_TOO_DEEP = f"the values are nested more than {MAX_DEPTH} levels deep"
 _STANDARD = "tag:yaml.org,2002:"
 _CONSTANTS = {
     **dict.fromkeys(("", "~", "null", "Null", "NULL")),
@@ -88,23 +92,24 @@ class Node:
 def parse(text: str, path: str) -> list[Node]:
     """Return the documents of a file."""
     try:
-        return list(_Composer(text, path).documents())
+        converter = _Converter(path)
+        return [converter.node(each, 0) for each in _Composer(text).documents()]
+    except RecursionError:
+        problem = Problem("compose-limit", Location(path), _TOO_DEEP, "remove the nesting")
+        raise ComposeError(problem) from None
     except yaml.YAMLError as error:
         mark = getattr(error, "problem_mark", None)
         offset = min(mark.index if mark else getattr(error, "position", 0), len(text.rstrip()))
         line, start = text.count("\n", 0, offset) + 1, text.rfind("\n", 0, offset) + 1
         reason = getattr(error, "problem", None) or getattr(error, "reason", "it cannot be read")
-        has_tab = "\t" in text[start : offset + 1]
-        raise ComposeError(
-            Problem(
-                "compose-syntax",
-                Location(path, line, offset - start + 1, offset),
-                f"this is not valid YAML: {reason}",
-                "indent with spaces, not with tabs"
-                if has_tab
-                else "check the indentation, and quote a value that contains `: ` or `#`",
-            )
-        ) from None
+        help = "check the indentation, and quote a value that contains `: ` or `#`"
+        if isinstance(error, ComposerError):
+            help = "define the anchor, as in `&name`, above its first use"
+        elif "\t" in text[start : offset + 1]:
+            help = "indent with spaces, not with tabs"
+        location = Location(path, line, offset - start + 1, offset)
+        message = f"this is not valid YAML: {reason}"
+        raise ComposeError(Problem("compose-syntax", location, message, help)) from None
 
 
 def _scalar(text: str) -> Any:
@@ -121,93 +126,90 @@ def _scalar(text: str) -> Any:
     return float(digits) if _FLOAT.fullmatch(digits) else text
 
 
-class _Composer:
-    def __init__(self, text: str, path: str) -> None:
-        self.path = path
-        self.events: Iterator[Any] = yaml.parse(text, Loader=_LOADER)
-        self.anchors: dict[str, tuple[Node, int, int, int]] = {}
-        """Each anchor's node, with its number of nodes and characters and its height."""
-        self.nodes = self.characters = self.deepest = 0
+class _Composer(Composer, BaseResolver):
+    """The composer in Python on the parser in C. The composer in C crashes on deep nesting."""
 
-    def documents(self) -> Iterator[Node]:
-        for event in self.events:
+    def __init__(self, text: str) -> None:
+        Composer.__init__(self)
+        BaseResolver.__init__(self)
+        parser: Any = _LOADER(text)
+        self.check_event, self.peek_event = parser.check_event, parser.peek_event
+        self.get_event = parser.get_event
+
+    def documents(self) -> Iterator[yaml.Node]:
+        """Unlike in `compose_all`, a document sees the anchors of earlier ones, as in Compose."""
+        while (event := self.peek_event()) is not None:
             if isinstance(event, yaml.NodeEvent):
-                yield self.node(event, 0)
+                yield self.compose_node(None, None)
+            else:
+                self.get_event()
 
-    def location(self, event: Any) -> Location:
-        start, end = event.start_mark, event.end_mark
-        width = end.index - start.index if end.line == start.line else 0
+    def resolve(self, kind: Any, value: Any, implicit: Any) -> str:
+        """Return no tag for a node that is written without one, and leave its type to `_scalar`."""
+        return ""
+
+    def compose_node(self, parent: Any, index: Any) -> Any:
+        if not self.check_event(yaml.AliasEvent):
+            # YAML and Compose let an anchor be defined again, but PyYAML does not.
+            self.anchors.pop(self.peek_event().anchor, None)
+        return super().compose_node(parent, index)
+
+
+class _Converter:
+    """It visits a node once for each alias, so its limits bound the expansion and end a cycle."""
+
+    def __init__(self, path: str) -> None:
+        self.path = path
+        self.nodes = self.characters = 0
+
+    def location(self, node: yaml.Node) -> Location:
+        start, end = node.start_mark, node.end_mark
+        is_word = isinstance(node, yaml.ScalarNode) and end.line == start.line
+        width = end.index - start.index if is_word else 0
         return Location(self.path, start.line + 1, start.column + 1, start.index, width)
 
-    def error(self, event: Any, message: str, help: str, name: str = "syntax") -> ComposeError:
-        return ComposeError(Problem(f"compose-{name}", self.location(event), message, help))
+    def error(self, node: yaml.Node, message: str, help: str, name: str = "syntax") -> ComposeError:
+        return ComposeError(Problem(f"compose-{name}", self.location(node), message, help))
 
-    def count(self, event: Any, nodes: int, characters: int, depth: int) -> None:
-        self.nodes += nodes
-        self.characters += characters
-        self.deepest = max(self.deepest, depth)
+    def node(self, node: yaml.Node, depth: int) -> Node:
+        self.nodes += 1
+        self.characters += len(node.value)
         if self.nodes > MAX_NODES or self.characters > MAX_CHARACTERS:
             limit = f"{MAX_NODES:,} values or {MAX_CHARACTERS // 2**20} MiB"
             message = f"with its aliases expanded, the file has more than {limit}"
-            raise self.error(event, message, "use fewer nested aliases", "limit")
+            raise self.error(node, message, "use fewer nested aliases", "limit")
         if depth > MAX_DEPTH:
-            message = f"the values are nested more than {MAX_DEPTH} levels deep"
-            raise self.error(event, message, "remove the nesting", "limit")
+            help = "remove the nesting, or an alias inside its own anchor"
+            raise self.error(node, _TOO_DEEP, help, "limit")
+        tag = node.tag if node.tag in ("!reset", "!override") else ""
+        return Node(self.value(node, depth), self.location(node), tag)
 
-    def node(self, event: Any, depth: int) -> Node:
-        if isinstance(event, yaml.AliasEvent):
-            if event.anchor not in self.anchors:
-                message = f"the anchor `{event.anchor}` is not complete before this line"
-                raise self.error(event, message, f"define `&{event.anchor}` above its first use")
-            node, nodes, characters, height = self.anchors[event.anchor]
-            self.count(event, nodes, characters, depth + height)
-            return node
-        nodes, characters, deepest = self.nodes, self.characters, self.deepest
-        self.deepest = depth
-        self.count(event, 1, len(getattr(event, "value", "")), depth)
-        tag = event.tag if event.tag in ("!reset", "!override") else ""
-        node = Node(self.value(event, depth), self.location(event), tag)
-        if event.anchor:
-            size = (self.nodes - nodes, self.characters - characters, self.deepest - depth)
-            self.anchors[event.anchor] = (node, *size)
-        self.deepest = max(self.deepest, deepest)
-        return node
-
-    def value(self, event: Any, depth: int) -> Any:
-        if isinstance(event, yaml.ScalarEvent):
-            tag = (event.tag or "").removeprefix(_STANDARD)
+    def value(self, node: yaml.Node, depth: int) -> Any:
+        if isinstance(node, yaml.ScalarNode):
+            tag = node.tag.removeprefix(_STANDARD)
             typed = tag in ("int", "float", "bool", "null")
-            plain = not event.style and tag in ("", "!reset", "!override")
-            return _scalar(event.value) if plain or typed else event.value
-        if isinstance(event, yaml.SequenceStartEvent):
-            return [self.node(item, depth + 1) for item in self.children()]
-        return self.mapping(depth)
+            plain = not node.style and tag in ("", "!reset", "!override")
+            return _scalar(node.value) if plain or typed else node.value
+        if isinstance(node, yaml.SequenceNode):
+            return [self.node(item, depth + 1) for item in node.value]
+        return self.mapping(node, depth)
 
-    def children(self) -> Iterator[Any]:
-        for event in self.events:
-            if isinstance(event, yaml.CollectionEndEvent):
-                return
-            yield event
-
-    def mapping(self, depth: int) -> dict[str, Node]:
+    def mapping(self, node: yaml.Node, depth: int) -> dict[str, Node]:
         own: dict[str, Node] = {}
         inherited: dict[str, Node] = {}
-        for event in self.children():
-            key = self.node(event, depth + 1)
-            item = self.node(next(self.events), depth + 1)
-            if isinstance(key.value, dict | list):
-                raise self.error(
-                    event, "a key must be a word", "quote a value that starts with `{`"
-                )
-            name = str(getattr(event, "value", key.value))
-            if name == "<<" and not getattr(event, "style", None):
+        for key, value in node.value:
+            if not isinstance(key, yaml.ScalarNode):
+                raise self.error(key, "a key must be a word", "quote a value that starts with `{`")
+            name, item = key.value, self.node(value, depth + 1)
+            location = self.node(key, depth + 1).location
+            if name == "<<" and not key.style:
                 for source in item.value if isinstance(item.value, list) else [item]:
                     if not isinstance(source.value, dict):
-                        raise self.error(event, "`<<` merges only mappings", "write `<<: *anchor`")
+                        raise self.error(key, "`<<` merges only mappings", "write `<<: *anchor`")
                     inherited |= {k: v for k, v in source.value.items() if k not in inherited}
             elif name in own:
                 message = f"`{name}` is already set in line {own[name].location.line}"
-                raise self.error(event, message, "combine the two entries")
+                raise self.error(key, message, "combine the two entries")
             else:
-                own[name] = replace(item, location=key.location)
+                own[name] = replace(item, location=location)
         return inherited | own
