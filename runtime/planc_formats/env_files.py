@@ -1,4 +1,4 @@
-"""Reader of the dotenv files that a service names with `env from`.
+"""Reader of the dotenv files that a service names with `env from`, and of private ones.
 
 Compose has a dialect of its own, which `compose.env_file` reads: it also has `NAME: value`, `$$`,
 and operators such as `${NAME:?message}`, which python-dotenv rejects or reads differently.
@@ -12,12 +12,16 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import NamedTuple
 
-from dotenv.parser import parse_stream
+from dotenv.parser import Original, parse_stream
 from dotenv.variables import parse_variables
+
+from planc_host.text_files import SAVE_AS_UTF8, NotText, decode_text
 
 MAX_BYTES = 2**20
 """Each scenario reads the file again, and references can multiply its size."""
 _BARE_REFERENCE = re.compile(r"(?<![$\\])\$([A-Za-z_]\w*)", re.ASCII)
+_NOT_AN_ASSIGNMENT = "is not of the form NAME=value"
+_CREATE = "create the file, or correct the path after `env from`"
 _SYNTAX = "write one `NAME=value` per line, close each quote, and start a comment with `#`"
 
 
@@ -41,38 +45,35 @@ class Assignment(NamedTuple):
     """True in single quotes, where `$` has no meaning."""
 
 
-def read_bytes(path: Path) -> bytes:
+def _read_bytes(path: Path) -> bytes:
     """Raises BadEnvFile."""
     try:
         with path.open("rb") as file:
             data = file.read(MAX_BYTES + 1)
     except OSError as error:
-        help = "create the file, or correct the path after `env from`"
+        is_missing = isinstance(error, FileNotFoundError)
+        help = _CREATE if is_missing else "make the file readable"
         raise BadEnvFile(0, f"cannot be read: {error.strerror}", help) from None
     if len(data) > MAX_BYTES:
         raise BadEnvFile(0, "is larger than 1 MiB", "pass large values as files")
     return data
 
 
-def read_text(path: Path) -> str:
-    """Return the text of a file in the encodings that editors write. Raises BadEnvFile."""
-    data = read_bytes(path)
+def read_text(path: Path, errors: str = "strict") -> str:
+    """Raises BadEnvFile."""
     try:
-        text = data.decode("utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig")
-    except UnicodeDecodeError:
-        text = "\0"
-    if "\0" in text:
-        raise BadEnvFile(0, "is not UTF-8 text", "save the file as UTF-8")
-    return text.replace("\r\n", "\n").replace("\r", "\n")
+        return decode_text(_read_bytes(path), errors)
+    except NotText as error:
+        raise BadEnvFile(error.line, str(error), SAVE_AS_UTF8) from None
 
 
 def assignments(text: str, *, skips_errors: bool = False) -> list[Assignment]:
     """Return the variables of a file in order, not yet expanded. Raises BadEnvFile."""
     found = []
-    for name, value, (source, first_line), is_error in parse_stream(io.StringIO(text)):
-        line = first_line + source[: len(source) - len(source.lstrip())].count("\n")
+    for name, value, original, is_error in parse_stream(io.StringIO(text)):
+        source, line = original.string, _line_of(original)
         if is_error and not skips_errors:
-            raise BadEnvFile(line, "is not of the form NAME=value", _SYNTAX)
+            raise BadEnvFile(line, _NOT_AN_ASSIGNMENT, _SYNTAX)
         if name and value is not None:
             written = source.partition("=")[2]
             # Older versions of python-dotenv take a comment after an empty value for the value.
@@ -80,6 +81,24 @@ def assignments(text: str, *, skips_errors: bool = False) -> list[Assignment]:
             is_literal = written.lstrip().startswith("'")
             found.append(Assignment(name, "" if is_empty else value, line, is_literal))
     return found
+
+
+def hidden_value(text: str) -> BadEnvFile | None:
+    """Return the error for a line that python-dotenv skips, but another loader may assign.
+
+    `NAME: value` is such a line, and `set -a` is not.
+    """
+    for name, value, original, is_error in parse_stream(io.StringIO(text)):
+        skipped = original.string if is_error else name if value is None else ""
+        if skipped and ("=" in skipped or ":" in skipped):
+            return BadEnvFile(_line_of(original), _NOT_AN_ASSIGNMENT, _SYNTAX)
+    return None
+
+
+def _line_of(original: Original) -> int:
+    """An entry begins with the blank lines above it."""
+    source, first_line = original
+    return first_line + source[: len(source) - len(source.lstrip())].count("\n")
 
 
 def without_layout(text: str) -> list[tuple[str | None, str | None]]:

@@ -10,6 +10,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+from planc_host.text_files import decode_text
+
 FILES = ("planc.yaml", "planc.yml")
 
 
@@ -20,5 +22,5 @@ def read_settings(root: Path) -> Mapping[str, Any]:
             import yaml
 
             with suppress(OSError, ValueError, TypeError, yaml.YAMLError):
-                return dict(yaml.safe_load((root / name).read_text("utf-8-sig")))
+                return dict(yaml.safe_load(decode_text((root / name).read_bytes())))
     return {}

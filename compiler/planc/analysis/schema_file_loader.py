@@ -22,6 +22,7 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_formats.json_schema import BadSchema, Document
 from planc_formats.json_schema.openapi_directions import Direction, for_direction
+from planc_host.text_files import SAVE_AS_UTF8, NotText, decode_text
 
 _SCALARS = {
     "null": "~|null|Null|NULL|",
@@ -112,10 +113,11 @@ def _document(path: Path) -> Any:
         if key not in _documents:
             if len(_documents) >= _MAX_CACHED_DOCUMENTS:
                 _documents.clear()
-            _documents[key] = (
-                parse_yaml(key[1]) if key[0] in (".yaml", ".yml") else json.loads(key[1])
-            )
+            parse = parse_yaml if path.suffix in (".yaml", ".yml") else json.loads
+            _documents[key] = parse(decode_text(key[1]))
         return _documents[key]
+    except NotText as error:
+        raise BadSchema(f"line {error.line} of `{path.name}` {error}", SAVE_AS_UTF8) from None
     except (OSError, ValueError, yaml.YAMLError, RecursionError) as error:
         text = " ".join(str(error).split())
         raise BadSchema(
@@ -124,7 +126,7 @@ def _document(path: Path) -> Any:
         ) from None
 
 
-def parse_yaml(data: bytes) -> Any:
+def parse_yaml(text: str) -> Any:
     import yaml
 
     class Loader(yaml.SafeLoader):
@@ -141,7 +143,7 @@ def parse_yaml(data: bytes) -> Any:
         Loader.add_implicit_resolver(
             f"tag:yaml.org,2002:{kind}", re.compile(f"(?:{pattern})$"), None
         )
-    return yaml.load(data, Loader)
+    return yaml.load(text, Loader)
 
 
 def _literal(schema: Any, span: Span) -> m.Expression:

@@ -12,6 +12,7 @@ from planc.tools.diff.render import RenderContext
 from planc.tools.diff.render.markdown import plain
 from planc.tools.diff.render.shared_text import accepting_file
 from planc_host.atomic_files import write_source
+from planc_host.text_files import SAVE_AS_UTF8
 
 
 def write_acceptances(
@@ -43,7 +44,12 @@ def write_acceptances(
 
 
 def _extended(file: Path, changes: list[Change], reason: str) -> str:
-    original = file.read_bytes().decode("utf-8") if file.exists() else ""
+    try:
+        # The file is written back, so it keeps its byte order mark and its line endings.
+        original = file.read_bytes().decode("utf-8") if file.exists() else ""
+    except UnicodeDecodeError:
+        message = f"cannot add lines to {file.name}, because it is not UTF-8 text"
+        raise UsageError(message, SAVE_AS_UTF8) from None
     extend = plan_with if file.suffix == ".plan" else config_with
     text = extend(original.replace("\r\n", "\n"), changes, reason)
     if text is None:

@@ -10,6 +10,8 @@ from __future__ import annotations
 
 import os
 
+from planc_host.text_files import SAVE_AS_UTF8, NotText, decode_text
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -124,11 +126,13 @@ def load_config(root: str | os.PathLike[str]) -> Config:
         # Reading a pipe or a device could block forever.
         if size > MAX_CONFIG_BYTES or not os.path.isfile(path):
             raise ConfigError(f"{CONFIG} is not a regular file or is too large")
-        with open(path, encoding="utf-8-sig") as file:
-            text = file.read()
+        with open(path, "rb") as file:
+            text = decode_text(file.read())
     except FileNotFoundError:
         return Config()
-    except (OSError, UnicodeDecodeError) as error:
+    except NotText as error:
+        raise ConfigError(f"{CONFIG}:{error.line}: the file {error}; {SAVE_AS_UTF8}") from None
+    except OSError as error:
         raise ConfigError(f"{CONFIG} cannot be read: {error}") from error
     plain = read_plain(text)
     if plain is not None:

@@ -14,6 +14,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from planc_host.text_files import decode_text
+
 _ID_FIELDS = ("id", "name", "key")
 
 
@@ -45,7 +47,7 @@ def read_catalogue(root: str | os.PathLike[str], file: str | None) -> Catalogue 
     import yaml
 
     try:
-        text = Path(root, file).read_text(encoding="utf-8")
+        text = decode_text(Path(root, file).read_bytes())
         rows = rows_in(text)
     except (OSError, ValueError, yaml.YAMLError):
         return None

@@ -9,9 +9,11 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any
 
 from planc.config import config_path
+from planc_host.text_files import decode_text
 from planc_vocabulary.spellings import Place, preferred
 
 
@@ -33,10 +35,8 @@ def flatten_config(root: str | os.PathLike[str]) -> FlatConfig:
         return FlatConfig()
     import yaml
 
-    with open(path, encoding="utf-8-sig") as file:
-        node = yaml.compose(file, Loader=yaml.SafeLoader)
-        file.seek(0)
-        data = yaml.safe_load(file)
+    text = decode_text(Path(path).read_bytes())
+    node, data = yaml.compose(text, Loader=yaml.SafeLoader), yaml.safe_load(text)
     if node is None or data is None:
         return FlatConfig()
     values = File.model_validate(data).model_dump(by_alias=True, exclude_unset=True)

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from planc.errors import UsageError
+from planc_host.text_files import SAVE_AS_UTF8, NotText, decode_text
 
 if TYPE_CHECKING:
     from planc.project.project import CompiledPlan, Project
@@ -77,11 +78,12 @@ def read_catalogue(project: Project) -> dict[str, str] | None:
     if name is None:
         return None
     try:
-        text = (project.root / name).read_text(encoding="utf-8")
-    except (OSError, UnicodeDecodeError) as error:
-        reason = getattr(error, "strerror", None) or "it is not a text file"
+        text = decode_text((project.root / name).read_bytes())
+    except NotText as error:
+        raise UsageError(f"{name}:{error.line}: the file {error}", SAVE_AS_UTF8) from None
+    except OSError as error:
         raise UsageError(
-            f"planc.yaml: `catalogue`: {name} cannot be read: {reason}",
+            f"planc.yaml: `catalogue`: {name} cannot be read: {error.strerror}",
             "name a file below the project's root that lists the rows",
         ) from error
     return parse_catalogue(text, name)

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from planc.source.file import Problem, SourceFile
 from planc_host import bundled_libraries
+from planc_host.text_files import SAVE_AS_UTF8, decode_text
 
 MAX_BYTES = 2 * 1024 * 1024
 """Plans are written and reviewed by people. A larger file is probably generated data."""
@@ -71,20 +72,14 @@ def from_text(text: str, path: str = "<text>") -> SourceFile:
 
 
 def decode(data: bytes, path: str) -> SourceFile:
-    """Create a source file from UTF-8 bytes, dropping a byte order mark."""
-    if data.startswith((b"\xff\xfe", b"\xfe\xff")):
-        return _with_problem(
-            path,
-            "PLC0004",
-            "the file is UTF-16, not UTF-8",
-            help="save the file as UTF-8",
-        )
-    if (position := data.find(b"\0")) >= 0:
-        return _binary(path, f"byte {position} is NUL")
+    """Create a source file from UTF-8 bytes, dropping a byte order mark.
+
+    Unlike other files, a plan cannot be UTF-16: git would show no diff of it to a reviewer.
+    """
     try:
         return _validate_text(path, data.decode("utf-8-sig"))
     except UnicodeDecodeError as error:
-        return _not_utf8(path, data, error)
+        return _not_utf8(path, error)
 
 
 def _validate_text(path: str, text: str) -> SourceFile:
@@ -149,9 +144,11 @@ def _is_legitimate_joiner(text: str, offset: int) -> bool:
     return arabic or unicodedata.combining(before) == _VIRAMA
 
 
-def _not_utf8(path: str, data: bytes, error: UnicodeDecodeError) -> SourceFile:
-    before = data[: error.start].decode("utf-8-sig", "replace").replace("\r\n", "\n")
-    text = data.decode("utf-8-sig", "replace").replace("\r\n", "\n").replace("\r", "\n")
+def _not_utf8(path: str, error: UnicodeDecodeError) -> SourceFile:
+    data = error.object
+    text, before = decode_text(data, "replace"), decode_text(data[: error.start], "replace")
+    if "\0" in text:
+        return _validate_text(path, text)
     line = before.count("\n") + 1
     problem = Problem(
         "PLC0004",
@@ -159,7 +156,7 @@ def _not_utf8(path: str, data: bytes, error: UnicodeDecodeError) -> SourceFile:
         len(before),
         len(before) + 1,
         label="this is not UTF-8",
-        help="save the file as UTF-8",
+        help=SAVE_AS_UTF8,
     )
     return SourceFile(path, text, (problem,))
 
@@ -169,7 +166,7 @@ def _binary(path: str, detail: str) -> SourceFile:
         path,
         "PLC0003",
         f"`{path}` is a binary file: {detail}",
-        help="a plan must be a UTF-8 text file",
+        help=f"{SAVE_AS_UTF8} if it is a plan",
     )
 
 

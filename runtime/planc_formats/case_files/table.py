@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import re
 from dataclasses import dataclass
 from itertools import islice
@@ -19,6 +18,7 @@ from planc_formats.case_files.records import (
     Record,
     Written,
 )
+from planc_host.text_files import NotText, decode_text
 
 MAX_BYTES = 2 * 1024 * 1024
 _JSON_SUFFIXES = (".json", ".jsonl", ".ndjson")
@@ -58,15 +58,10 @@ def read_table(name: str, data: bytes, reading: Reading) -> list[Row]:
 
 def _decoded(data: bytes) -> str:
     """Return the text with LF, so that a checkout on Windows generates the same module."""
-    is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
     try:
-        text = data.decode("utf-16" if is_wide else "utf-8")
-    except UnicodeDecodeError as error:
-        line = data.count(b"\n", 0, error.start) + 1
-        raise BadCaseFile(line, "the file is not UTF-8 text", _SAVE_AS) from None
-    if "\0" in text:
-        raise BadCaseFile(1, "the file is not UTF-8 text", _SAVE_AS)
-    return re.sub(r"\r\n?", "\n", text.lstrip("\ufeff"))
+        return decode_text(data)
+    except NotText as error:
+        raise BadCaseFile(error.line, f"the file {error}", _SAVE_AS) from None
 
 
 def _row(record: Record) -> Row:

@@ -11,6 +11,7 @@ from collections import Counter
 
 import yaml
 
+from planc_host.text_files import decode_text
 from planc_runtime.code_coverage.source_tree import SourceTree
 
 _SERVICE = re.compile(rb"^[ \t]*service[ \t]+(\w+)", re.MULTILINE)
@@ -25,7 +26,7 @@ def count_services(tree: SourceTree) -> Counter[str]:
 def read_sources(tree: SourceTree) -> dict[str, list[str]]:
     """Return `sources` of planc.yaml. `planc check` reports what is invalid and ignored here."""
     try:
-        entries = yaml.safe_load(tree.data("planc.yaml"))["sources"].items()
+        entries = yaml.safe_load(decode_text(tree.data("planc.yaml")))["sources"].items()
     except (yaml.YAMLError, TypeError, KeyError, AttributeError, ValueError):
         return {}
     return {

@@ -172,7 +172,14 @@ def _collect_secrets(config: ScenarioConfig) -> None:
 def _add_private_files(config: ScenarioConfig) -> None:
     # A search of the whole project would take longer than a small simulation.
     is_real = not traits_of(config.options.backend).simulated
-    SECRETS.add(private_values(config.root, config.plan_folder, searches_below=is_real))
+    SECRETS.add(
+        private_values(
+            config.root,
+            config.plan_folder,
+            searches_below=is_real,
+            is_read_by_compose=lambda path: optional_parts.is_env_file_of_stack(config, path),
+        )
+    )
 
 
 def _pinned_drivers(backend: str) -> AbstractContextManager[None]:

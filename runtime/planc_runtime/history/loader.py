@@ -7,13 +7,13 @@ checker crash or, worse, return a wrong verdict.
 
 from __future__ import annotations
 
-import codecs
 import json
 from collections.abc import Iterable, Iterator, Mapping
 from math import isfinite
 from pathlib import Path
 from typing import Any, TextIO
 
+from planc_host.text_files import SAVE_AS_UTF8, text_reader
 from planc_runtime.history.history import History
 from planc_runtime.history.importers import Import, events_in, history_of, is_importable
 from planc_runtime.history.jsonl import of_row
@@ -25,13 +25,13 @@ _FIELDS = ("index", "process", "f", "args", "intended", "invoked", "completed", 
            "error", "workload", "node")  # fmt: skip
 _HEAD = 1 << 16
 """The number of initial characters from which the format is detected."""
-_NO_TEXT = "it is not a text file; it may be compressed or in another program's format"
+_NO_TEXT = f"it is not UTF-8 text; unpack it if it is compressed, or {SAVE_AS_UTF8}"
 _OUTCOMES = ", ".join(outcome.value for outcome in Outcome)
 
 
 def is_of_another_tool(path: Path) -> bool:
     """Return whether a history file comes from another tool. Raises OSError or ValueError."""
-    with _opened(path) as file:
+    with text_reader(path.open("rb")) as file:
         return _is_foreign(file)
 
 
@@ -43,18 +43,11 @@ def read_histories(
     Files of other tools are imported, and `keyed` states whether their values are pairs of a key
     and a value. Raises OSError, or ValueError with the number of the first invalid line.
     """
-    with _opened(path) as file:
+    with text_reader(path.open("rb")) as file:
         if _is_foreign(file):
             events = events_in("".join(_texts(file)))
             return {"": history_of(events, keyed=keyed, importing=importing)}
         return _read_native(file)
-
-
-def _opened(path: Path) -> TextIO:
-    """Open a text file in UTF-8 or UTF-16, with or without a byte order mark."""
-    with path.open("rb") as file:
-        has_utf16_bom = file.read(2) in (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
-    return path.open(encoding="utf-16" if has_utf16_bom else "utf-8-sig")
 
 
 def _is_foreign(file: TextIO) -> bool:

@@ -24,13 +24,8 @@ ORDINARY = {
     "GIT_AUTHOR_NAME": "Example Team",
     "SSH_AUTH_SOCK": "/run/ssh-x8f3k2ab/agent",
 }
-ENCODINGS = ("utf-8", "utf-8-sig", "cp1252", "utf-16")
-DIALECTS = (
-    "export MAIL_PASS={}\r\n",
-    "# für den Versand\nMAIL_PASS: {}\n",
-    "MAIL_PASS=`{}`\n",
-    'OPEN="never closed\nMAIL_PASS={}#comment\n',
-)
+ENCODINGS = ("utf-8", "utf-8-sig", "utf-16")
+DIALECTS = ("export MAIL_PASS={}\r\n", "# für den Versand\nMAIL_PASS = {} # comment\n")
 PLAN = """plan "Leaks"
 service app {
   SETTING

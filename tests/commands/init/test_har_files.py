@@ -123,13 +123,20 @@ def test_attachments_are_read_and_no_other_file() -> None:
     assert only.answer.text is None
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-be", "cp1252"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-be"])
 def test_an_editor_may_have_saved_the_file(encoding: str) -> None:
     document = json.loads(gzip.decompress((SAVED / "playwright.har.gz").read_bytes()))
     document["log"]["entries"].reverse()
     text = json.dumps(document, indent=1, ensure_ascii=False).replace("\n", "\r\n")
     Path("s.har").write_bytes(text.encode(encoding))
     assert read(Path("s.har")).exchanges == read(SAVED / "playwright.har.gz").exchanges
+
+
+def test_a_file_in_a_code_page_is_refused() -> None:
+    text = json.dumps({"log": {"entries": [entry(content={"text": "é"})]}}, ensure_ascii=False)
+    Path("s.har").write_bytes(text.encode("cp1252"))
+    with pytest.raises(UsageError, match=r"`s\.har` .* not UTF-8 text"):
+        read(Path("s.har"))
 
 
 def encoded(data: bytes) -> Entry:

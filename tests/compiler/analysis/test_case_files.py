@@ -17,6 +17,7 @@ SAVED = {
     "excel.csv": PLAIN.replace("\n", "\r\n").encode("utf-8-sig"),
     "mac.csv": PLAIN.replace("\n", "\r").encode(),
     "unicode.txt": PLAIN.replace(",", "\t").encode("utf-16"),
+    "unmarked.csv": PLAIN.encode("utf-16-le"),
     "semicolons.csv": PLAIN.replace(",", ";").strip().encode(),
     "declared.csv": ("sep=;\n" + PLAIN.replace(",", ";")).encode(),
     "margins.csv": ",,,\n,item,unit price,\n,café,2.5,\n\n,pen,3,\n,,,\n".encode(),
@@ -56,6 +57,9 @@ COLUMNS = {
     'a,b\nx,y\n"",\n': ["x", ""],
     "a,b\n ann ,x\n  ,x\n": [" ann ", "  "],
     "a,b\n 3,x\n": [Written(3, " 3")],
+    'a,b\n" 3",x\n': [" 3"],
+    'a,b\n "x, ""y"" " ,z\n5" disk,"z"\n': ['x, "y" ', '5" disk'],
+    'a,b\n"x, ""y"" ,\n ""z"" ",z\n': ['x, "y" ,\n "z" '],
     'a    , b\nann  , x\n" b ", x\n': ["ann", " b "],
 }
 
@@ -63,6 +67,10 @@ COLUMNS = {
 @pytest.mark.parametrize("text", COLUMNS)
 def test_a_column_has_one_type_and_its_cells_keep_their_text(text):
     assert repr(column(text)) == repr((COLUMNS[text], []))
+
+
+def test_a_cell_can_be_longer_than_the_default_limit_of_the_standard_library():
+    assert column("a\n" + "x" * 200_000) == (["x" * 200_000], [])
 
 
 def test_a_number_of_json_keeps_its_digits():

@@ -14,6 +14,8 @@ from hypothesis import strategies as st
 from planc.config import Config, ConfigError, find_root, load_config, read_plain
 from planc.config.flatten import flatten_config
 from planc.config.validation import read
+from planc_formats.optional.compose.host_access import allowed_access
+from planc_runtime.project_settings import read_settings
 
 
 def load(tmp_path: Path, text: str) -> Config:
@@ -179,10 +181,20 @@ def test_a_malformed_cache_entry_is_ignored(tmp_path: Path, kept: str) -> None:
     assert load(tmp_path, PROFILES).backend == "local"
 
 
-def test_a_binary_file_is_rejected(tmp_path: Path) -> None:
-    (tmp_path / "planc.yaml").write_bytes(b"\xff\xfe")
-    with pytest.raises(ConfigError, match="cannot be read"):
+def test_a_file_in_a_code_page_is_rejected(tmp_path: Path) -> None:
+    (tmp_path / "planc.yaml").write_bytes("backend: local\n# größer".encode("cp1252"))
+    with pytest.raises(ConfigError, match=r"planc\.yaml:2: .*save the file as UTF-8"):
         load_config(tmp_path)
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le"])
+def test_every_reader_of_the_file_accepts_utf16(tmp_path: Path, encoding: str) -> None:
+    data = "backend: local\r\ncompose: {allow: [privileged]}\r\n".encode(encoding)
+    (tmp_path / "planc.yaml").write_bytes(data)
+    assert load_config(tmp_path).backend == "local"
+    assert flatten_config(tmp_path).values["backend"] == "local"
+    assert read_settings(tmp_path)["backend"] == "local"
+    assert allowed_access(data) == ["privileged"]
 
 
 LINES = st.lists(

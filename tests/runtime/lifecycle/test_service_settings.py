@@ -57,7 +57,7 @@ def test_only_references_are_expanded(written, value):
     [
         (None, "PLC0452", "`.env` is not a file in this project"),
         (b'A=1\n\n\nB="hunter2\n', "PLC0905", "line 4 of `.env` is not of the form NAME=value"),
-        (b"A=\xe9", "PLC0905", "`.env` is not UTF-8 text"),
+        (b"A=\xe9", "PLC0905", "line 1 of `.env` is not UTF-8 text"),
         (b"A=" + b"x" * 2**20, "PLC0905", "`.env` is larger than 1 MiB"),
     ],
     ids=["missing", "quote", "latin", "large"],

@@ -1,8 +1,10 @@
-"""The value that any loader takes from a private dotenv file is masked, in any encoding."""
+"""What python-dotenv reads from a private file is masked, and what it cannot read stops the run."""
 
 import io
 import os
 import random
+from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from dotenv import dotenv_values
@@ -11,31 +13,28 @@ from planc_runtime.engine.startup.private_env_files import private_values
 from planc_runtime.errors import CannotRun
 from planc_runtime.results.redaction import Redactor
 
-ENCODINGS = ("utf-8", "utf-8-sig", "cp1252", "utf-16", "utf-16-le", "utf-16-be", "utf-32")
+ENCODINGS = ("utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32")
 READINGS = {
-    "DB_PASS: q7Lw2x": "q7Lw2x",
-    "DB_PASS=`q7L#w2x`": "q7L#w2x",
-    'DB_PASS="q7L"w2x"': 'q7L"w2x',
-    "DB_PASS=q7Lw2x#old": "q7Lw2x",
-    "DB_PASS=q7L #w2x": "q7L #w2x",
-    'A="open\nDB_PASS=q7Lw2x\nB="closed"': "q7Lw2x",
-    'DB_PASS="q7L\\tw2x" # comment': "q7L\\tw2x",
-    "DB_PASS=`first\nq7Lw2x`": "q7Lw2x",
-    "DB_PASS=q7L$$w2x": "q7L$w2x",
-    "DB_PASS=q7Lw2x$unset": "q7Lw2x",
+    "export DB_PASS = q7Lw2x # comment": "q7Lw2x",
+    'DB_PASS="q7L\\tw2x" # comment': "q7L\tw2x",
+    'DB_PASS="first\nq7Lw2x"': "q7Lw2x",
     "DB_PASS=${UNSET:-q7Lw2x}": "q7Lw2x",
-    "DB_PASS=${OF_THE_NODE}q7Lw2xVn": "q7Lw2xVn",
     "A=q7L\nDB_PASS=${A}w2x": "q7Lw2x",
-    "DB_PASS='q7L'\\''w2x'": "q7L'w2x",
-    "export A=1 DB_PASS=q7L\\ w2x; B=2": "q7L w2x",
-    "DB_PASS=$'q7L\\t\\x77\\062\\'x'": "q7L\tw2'x",
-    'DB_PASS=$"q7Lw2x"': "q7Lw2x",
-    'DB_PASS="q7L$unset"w2x': "q7Lw2x",
+    "A=q7L\nDB_PASS='${A}w2x'": "q7Lw2x",
+    "DB_PASS='q7L${A}w2x'": "q7L${A}w2x",
     "DB_PASS='q7L\\'w #2x' # comment": "q7L'w #2x",
-    "DB_PASS=${OF_THE_NODE:+q7Lw2x}": "q7Lw2x",
-    ': "${DB_PASS:=q7Lw2x}"': "q7Lw2x",
-    "DB_PASS=${B}w2x\nB=q7L": "q7Lw2x",
+    "DB_PASS=q7Lw2x\nDB_PASS=other": "q7Lw2x",
     "DB_PASS=q7Löw2x": "q7Löw2x",
+    "set -a\n[mail settings]\nINHERITED\nDB_PASS=q7Lw2x": "q7Lw2x",
+}
+UNREADABLE = {
+    b"A=1\n\nDB_PASS: q7Lw2x": "line 3 of `.env` is not of the form NAME=value",
+    b"DB_PASS:q7Lw2x": "line 1 of `.env` is not of the form NAME=value",
+    b'DB_PASS="q7L"w2x"': "line 1 of `.env` is not of the form NAME=value",
+    b'A="open\nDB_PASS=q7Lw2x\nB="closed"': "line 1 of `.env` is not of the form NAME=value",
+    b"A=1\r\nDB_PASS=q7L\xf6w2x": "line 2 of `.env` is not UTF-8 text",
+    b"A=1\n" + "DB_PASS=q7Lw2x".encode("utf-16-le"): "line 2 of `.env` is not UTF-8 text",
+    b"A=aaaaaaaa\n" + b"A='${A}${A}${A}'\n" * 40: "of `.env` expands to more than 1 MiB",
 }
 
 
@@ -58,22 +57,50 @@ def test_the_file_of_wrangler_is_read(tmp_path, name):
 
 
 def test_what_python_dotenv_reads_from_random_lines_is_masked(tmp_path):
-    draw = random.Random(0)
+    draw, refused = random.Random(0), 0
     odd = [*"#'\"` =:$ö\n", " #", '\\"', "\\'", "\\\\", "\\n", "\\t", "${A}"]
     for _ in range(200):
         first, second = draw.choices(odd, k=2)
         quote = draw.choice(["", "'", '"'])
         text = f"A=1\nDB_PASS={quote}Zq11{first}Zq22{second}Zq33{quote}\n"
         value = dotenv_values(stream=io.StringIO(text)).get("DB_PASS") or ""
-        masked = redactor(tmp_path, text.encode(draw.choice(ENCODINGS))).data(value)
-        assert "Zq" not in masked, text
+        try:
+            masked = redactor(tmp_path, text.encode(draw.choice(ENCODINGS))).data(value)
+        except CannotRun:
+            refused += 1
+        else:
+            assert "Zq" not in masked, text
+    assert refused < 50
 
 
-@pytest.mark.parametrize("logged", [b"q7L\xf6w2x", "q7L\ufffdw2x".encode()])
-def test_a_letter_that_the_service_cannot_decode_is_masked(tmp_path, logged):
-    (tmp_path / "log").write_bytes(logged)
-    redactor(tmp_path, b"DB_PASS=q7L\xf6w2x").file(tmp_path / "log")
-    assert (tmp_path / "log").read_bytes() == b"*" * len(logged)
+@pytest.mark.parametrize("content", UNREADABLE, ids=range(len(UNREADABLE)))
+def test_a_line_that_could_hide_a_secret_stops_the_scenario(tmp_path, content):
+    with pytest.raises(CannotRun, match="secrets could not be masked") as caught:
+        redactor(tmp_path, content)
+    assert UNREADABLE[content] in str(caught.value)
+    assert "q7L" not in f"{caught.value} {caught.value.help}"
+
+
+def test_a_file_without_permission_stops_the_scenario(tmp_path, monkeypatch):
+    (tmp_path / ".env").write_text("DB_PASS=q7Lw2x")
+    # root can read a file of any mode.
+    monkeypatch.setattr(Path, "open", Mock(side_effect=PermissionError(13, "Permission denied")))
+    with pytest.raises(CannotRun, match=r"`\.env` cannot be read: Permission denied") as caught:
+        list(private_values(tmp_path, tmp_path, searches_below=False))
+    assert "make the file readable" in caught.value.help
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        (".envrc", 'if [ "$A" = b ]; then use flake github:a/b; fi\nexport DB_PASS=q7Lw2xVn'),
+        (".env.yaml", "DB_PASSWORD: q7Lw2xVn"),
+        (".env.json", '{"api_key": "q7Lw2xVn"}'),
+    ],
+)
+def test_a_file_of_another_format_is_searched(tmp_path, name, text):
+    (tmp_path / name).write_text(text)
+    assert redactor(tmp_path, b"").data("q7Lw2xVn") == "********"
 
 
 @pytest.mark.parametrize(
@@ -99,6 +126,8 @@ def test_a_pipe_stops_the_scenario(tmp_path):
         redactor(tmp_path, b"")
 
 
-def test_a_folder_and_an_encrypted_file_are_no_obstacle(tmp_path):
+@pytest.mark.parametrize("name", [".env.gpg", ".env.local.swp"])
+def test_a_folder_and_a_binary_file_are_no_obstacle(tmp_path, name):
     (tmp_path / "python.env").mkdir()
-    assert redactor(tmp_path, random.Random(0).randbytes(2000)).data("it runs") == "it runs"
+    (tmp_path / name).write_bytes(random.Random(0).randbytes(2000))
+    assert redactor(tmp_path, b"").data("it runs") == "it runs"

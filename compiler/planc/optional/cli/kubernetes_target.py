@@ -14,6 +14,7 @@ from planc.errors import UsageError, flag_of
 from planc.execution.runner.selection import Selection
 from planc.optional.kubernetes.target import Target
 from planc.project.host_capabilities import require_backend
+from planc_host.text_files import SAVE_AS_UTF8, NotText, decode_text
 
 if TYPE_CHECKING:
     from planc.optional.kubernetes.plan_usage import PlanUsage
@@ -83,7 +84,9 @@ def _read_overrides(path: Path) -> dict[str, Any]:
 
     example = 'write it as: {spec: {nodeSelector: {pool: "tests"}}}'
     try:
-        content = yaml.load(path.read_bytes(), yaml.SafeLoader)
+        content = yaml.load(decode_text(path.read_bytes()), yaml.SafeLoader)
+    except NotText as error:
+        raise UsageError(f"{path}:{error.line}: the file {error}", SAVE_AS_UTF8) from None
     except yaml.YAMLError as error:
         mark = getattr(error, "problem_mark", None)
         raise UsageError(

@@ -6,7 +6,6 @@ the project.
 
 from __future__ import annotations
 
-import codecs
 import re
 import subprocess
 import sys
@@ -21,6 +20,7 @@ from google.protobuf import descriptor_pb2
 from planc.analysis.file_path_resolver import PathError, resolve
 from planc.analysis.protobuf_imports import candidates, imported_names
 from planc_formats.optional.grpc.schema import Descriptor, SchemaError, services_of
+from planc_host.text_files import decode_text
 
 MAX_BYTES = 16 << 20
 """The maximum size of a `.proto` file together with its imports."""
@@ -64,8 +64,8 @@ def _sources(root: Path, path: str, tried: set[str]) -> Sources:
                 f"`{path}` brings the `.proto` files above {MAX_BYTES >> 20} MiB",
                 "name a file that has only the services that the plan calls",
             )
-        if text.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-            text = text.decode("utf-16", "replace").encode()
+        # protoc reads only UTF-8, but allows any bytes in a comment.
+        text = decode_text(text, "replace").encode()
         found[name] = path, text
         for each in imported_names(text):
             for candidate in candidates(path, each):

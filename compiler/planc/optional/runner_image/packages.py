@@ -15,6 +15,7 @@ from planc.errors import UsageError
 from planc.optional.runner_image.layer import Layer
 from planc_host import OWN_PACKAGES
 from planc_host.program_lookup import driver_extras, install_wheels
+from planc_host.text_files import decode_text
 
 _CLIENT_EXTRAS = (*driver_extras().values(), "grpc", "inputs", "redis", "tls", "websocket")
 _LINUX = {"sys_platform": "linux", "platform_system": "Linux", "os_name": "posix"}
@@ -89,12 +90,10 @@ def _required_by(package: Distribution, extra: str, *, own: bool) -> Iterator[st
 
 def read_requirements(path: Path) -> list[str]:
     """Return the packages in a requirements file of pip, without its options."""
-    data = path.read_bytes()
-    text = data.decode(
-        "utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", "replace"
-    )
+    # Only a comment can have letters outside ASCII.
+    text = decode_text(path.read_bytes(), "replace")
     found = []
-    for line in " ".join("\n".join(text.splitlines()).split("\\\n")).splitlines():
+    for line in " ".join(text.split("\\\n")).splitlines():
         line = f" {line}".partition(" #")[0].partition(" --hash")[0].strip()
         if line.startswith(("-r", "--requirement", "-e", "--editable")):
             raise UsageError(

@@ -16,6 +16,7 @@ from planc_formats.optional.compose.merging import merge, settle
 from planc_formats.optional.compose.problems import ComposeError, Location, Problem
 from planc_formats.optional.compose.yaml_tree import MAX_NODES, Node, parse
 from planc_host.system_calls.paths import relative_path
+from planc_host.text_files import SAVE_AS_UTF8, NotText, decode_text
 
 MAX_BYTES = 2 * 2**20
 MAX_FILES = 200
@@ -92,14 +93,11 @@ class Documents:
         if len(data) > MAX_BYTES:
             message = f"{name} is larger than {MAX_BYTES // 2**20} MiB"
             raise ComposeError(Problem("compose-limit", location, message, "split the file"))
-        utf16 = data.startswith((b"\xff\xfe", b"\xfe\xff"))
         try:
-            text = data.decode("utf-16" if utf16 else "utf-8-sig")
-        except UnicodeDecodeError:
-            message = f"{name} is not UTF-8 text"
-            problem = Problem("compose-file", location, message, "save the file as UTF-8")
-            raise ComposeError(problem) from None
-        return text.replace("\r\n", "\n").replace("\r", "\n")
+            return decode_text(data)
+        except NotText as error:
+            message = f"line {error.line} of {name} {error}"
+            raise ComposeError(Problem("compose-file", location, message, SAVE_AS_UTF8)) from None
 
     def variables(
         self,

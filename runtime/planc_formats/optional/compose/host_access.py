@@ -18,6 +18,7 @@ from planc_formats.optional.compose.settings import not_applied
 from planc_formats.optional.compose.stack import Stack, StackService, plan_name
 from planc_formats.optional.compose.validation import references
 from planc_formats.optional.compose.yaml_tree import Node
+from planc_host.text_files import NotText, decode_text
 from planc_vocabulary.compose_files import HOST_ACCESSES
 
 _SOCKET_NAMES = ("docker.sock", "docker.sock.raw", "podman.sock", "containerd.sock", "crio.sock")
@@ -31,8 +32,8 @@ _SOCKETS = tuple(
 def allowed_access(config: bytes | None) -> list[str]:
     """Return `compose.allow` from the content of planc.yaml. Anything invalid allows nothing."""
     try:
-        allowed = yaml.safe_load(config or b"")["compose"]["allow"]
-    except (yaml.YAMLError, TypeError, KeyError):
+        allowed = yaml.safe_load(decode_text(config or b""))["compose"]["allow"]
+    except (NotText, yaml.YAMLError, TypeError, KeyError):
         return []
     return [kind for kind in HOST_ACCESSES if isinstance(allowed, list) and kind in allowed]
 

@@ -5,26 +5,37 @@ from __future__ import annotations
 import os
 import re
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import lru_cache
 from itertools import islice
 from pathlib import Path
 
 from planc_host.output_folders import is_cache_folder, is_report_directory, repository_of
-from planc_host.secret_variables import secrets_in_private_file
+from planc_host.secret_variables import credentials_in, secrets_in_private_file
 from planc_runtime.errors import CannotRun
 
 _DOTENV = re.compile(r"\.env([._-].+|rc)?|.+\.env|\.flaskenv|\.dev\.vars(\..+)?")
 _EXAMPLE = re.compile(r"(?i)(?<![a-z])(example|sample|template|dist|defaults?)(?![a-z])")
+_OTHER_FORMAT = re.compile(
+    r"\.envrc|.*\.(sh|[cm]?[jt]s|php|py|json|toml|ya?ml|age|asc|enc|encrypted|gpg|sw[a-p])"
+)
+"""Scripts, other settings, encrypted files and Vim's swap files need not be valid dotenv files."""
 _MAX_FOLDERS = 500
 """The folders nearest to the root that are searched. Each scenario repeats the search."""
 
 
-def private_values(root: Path, plan_folder: Path, *, searches_below: bool) -> Iterator[str]:
+def private_values(
+    root: Path,
+    plan_folder: Path,
+    *,
+    searches_below: bool,
+    is_read_by_compose: Callable[[Path], bool] = lambda _: False,
+) -> Iterator[str]:
     """Yield the secrets of the files from a plan's folder up to the top of the repository.
 
-    Raises CannotRun if one of them cannot be read.
+    Raises CannotRun if one of them cannot be read. A file that the plan's stack reads may be in the
+    dialect of Compose, whose reader finds its secrets.
     """
     root, start = root.absolute(), plan_folder.absolute()
     top = repository_of(root)
@@ -36,35 +47,50 @@ def private_values(root: Path, plan_folder: Path, *, searches_below: bool) -> It
     public = {each.name for each in folders}
     for entry in entries:
         if _DOTENV.fullmatch(entry.name) and not _EXAMPLE.search(entry.name):
-            content = _content(Path(entry), root)
-            yield from _secrets_in(content, tuple(os.environ.items())) - public
+            yield from _secrets_of_file(Path(entry), root, is_read_by_compose) - public
 
 
-def _content(path: Path, root: Path) -> bytes:
+def _secrets_of_file(
+    path: Path, root: Path, is_read_by_compose: Callable[[Path], bool]
+) -> frozenset[str]:
     """Return nothing for a folder, such as a virtual environment, or for a broken link."""
     # Imported late, because most simulated projects have no such file.
-    from planc_formats.env_files import BadEnvFile, read_bytes
+    from planc_formats.env_files import BadEnvFile, hidden_value, read_text
 
     try:
-        if not path.is_fifo():
-            return read_bytes(path) if path.is_file() else b""
-        # Reading the pipe of a password manager could block, or take the values from the service.
-        cause = "is a pipe"
+        if path.is_fifo():
+            # Reading a password manager's pipe could block, or take the values from the service.
+            raise BadEnvFile(0, "is a pipe", "make it a regular file")
+        if not path.is_file():
+            return frozenset()
+        inherited = tuple(os.environ.items())
+        if _OTHER_FORMAT.fullmatch(path.name):
+            text = read_text(path, "replace")
+            return _secrets_in(text, inherited) | credentials_in(text)
+        text = read_text(path)
+        if (hidden := hidden_value(text)) and not is_read_by_compose(path):
+            raise hidden
+        return _secrets_in(text, inherited)
     except BadEnvFile as error:
-        cause = str(error)
+        cause = error
     except OSError as error:
-        cause = f"cannot be read: {error.strerror}"
+        cause = BadEnvFile(0, f"cannot be read: {error.strerror}", "make the file readable")
     raise CannotRun(
-        f"`{os.path.relpath(path, root)}` {cause}, so its secrets could not be masked in reports",
-        help="make it a readable file of at most 1 MiB, or move it out of the repository",
+        f"{cause.about(os.path.relpath(path, root))}, "
+        "so the file's secrets could not be masked in reports",
+        help=f"{cause.help}; or move the file out of the repository",
     )
 
 
 @lru_cache(maxsize=64)
-def _secrets_in(content: bytes, inherited: tuple[tuple[str, str], ...]) -> frozenset[str]:
-    from planc_formats.env_readings import readings
+def _secrets_in(text: str, inherited: tuple[tuple[str, str], ...]) -> frozenset[str]:
+    """A value counts as written and as expanded, because not every loader expands references."""
+    from planc_formats.env_files import assignments, expanded
 
-    variables = readings(content, dict(inherited))
+    written = assignments(text, skips_errors=True)
+    # python-dotenv also expands in single quotes.
+    values = expanded((each._replace(is_literal=False) for each in written), {}, dict(inherited))
+    variables = [*((each.name, each.value) for each in written), *values.items()]
     return frozenset(each for pair in variables for each in secrets_in_private_file(*pair))
 
 

@@ -11,6 +11,8 @@ from enum import Enum, IntEnum, auto
 from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
 
+from planc_host.text_files import decode_text
+
 _SUITES = ("testsuites", "testsuite")
 _PROBLEMS = ("failure", "error")
 _COUNTED = (*_PROBLEMS, "flakyFailure", "flakyError")
@@ -80,8 +82,8 @@ class Case:
 
 
 def starts_like_report(head: bytes) -> bool:
-    """Recognize a report by its first bytes, even if it is incomplete or in UTF-16."""
-    root = _ROOT.search(_COMMENT.sub(b"", head.replace(b"\0", b"")))
+    """Recognize a report by its first bytes, even if it is incomplete."""
+    root = _ROOT.search(_COMMENT.sub(b"", decode_text(head, "replace").encode()))
     return root is not None and root[1].decode() in _SUITES
 
 

@@ -52,7 +52,7 @@ def _parsed(text: str) -> Any:
     try:
         if embedded := _EMBEDDED.search(text):
             return json.JSONDecoder().raw_decode(text, embedded.end())[0]
-        return parse_yaml(text.encode()) if re.search(r"(?m)^(openapi|swagger):", text) else None
+        return parse_yaml(text) if re.search(r"(?m)^(openapi|swagger):", text) else None
     except (ValueError, RecursionError, yaml.YAMLError):
         return None
 

@@ -20,6 +20,7 @@ from planc.optional.init.guessing.example_bodies import (
 )
 from planc.optional.init.recording.survey.api_discovery import project_files
 from planc.optional.init.recording.survey.request_templates import KEY
+from planc_host.text_files import decode_text
 
 _SUFFIX = re.compile(
     r"\.(py|[mc]?js|[jt]sx|ts|vue|svelte|go|rs|java|kt|scala|groovy|[cf]s|rb|php|exs?|clj|swift|dart"
@@ -95,7 +96,7 @@ def read_source_hints(folders: Iterable[Path]) -> SourceHints:
         try:
             if path.stat().st_size > _MAX_BYTES:
                 continue
-            text = path.read_text("utf-8-sig", "replace")
+            text = decode_text(path.read_bytes(), "replace")
         except OSError:
             continue
         if path.suffix in SUFFIXES:

@@ -16,6 +16,7 @@ from pathlib import Path
 
 from planc.errors import UsageError
 from planc.optional.init.recording.bodies import MAX_BODY
+from planc_host.text_files import SAVE_AS_UTF8, text_reader
 
 MAX_BYTES = 200 * 10**6
 EXPORT_AGAIN = (
@@ -82,7 +83,10 @@ def _har_member(path: Path, archive: zipfile.ZipFile) -> zipfile.ZipInfo:
 def _parsed(path: Path, data: bytes, attachment: Callable[[str], bytes | None]) -> HarArchive:
     _require_size(path, len(data))
     try:
-        document = _outline(data)
+        document = _outline(_in_utf8(data))
+    except UnicodeDecodeError:
+        message = f"`{path}` is not a HAR file: it is not UTF-8 text"
+        raise UsageError(message, f"{SAVE_AS_UTF8}, or {EXPORT_AGAIN}") from None
     except json.JSONDecodeError as error:
         place = f"line {error.lineno}, column {error.colno}"
         problem = f"its JSON is invalid or incomplete at {place}" if data.strip() else "it is empty"
@@ -97,11 +101,15 @@ def _parsed(path: Path, data: bytes, attachment: Callable[[str], bytes | None]) 
     raise UsageError(f"`{path}` is not a HAR file: it has no list `log.entries`", EXPORT_AGAIN)
 
 
+def _in_utf8(data: bytes) -> bytes:
+    """Convert in pieces, because a string with one emoji takes four bytes for each character."""
+    reader = text_reader(io.BufferedReader(io.BytesIO(data)))
+    return b"".join(map(str.encode, iter(partial(reader.read, 2**16), "")))
+
+
 def _outline(data: bytes) -> object:
     """Parse a file, but leave each entry as its bytes. Parsed, they take many times the memory."""
-    if not json.detect_encoding(data).startswith("utf-8"):
-        data = _text(data).encode(errors="replace")
-    # In Latin-1, each character is one byte, and the syntax of JSON is that of UTF-8.
+    # This string only locates the entries, so it has one character for each byte.
     text, decoder, entries = data.decode("latin-1"), json.JSONDecoder(strict=False), []
     first = found = _ENTRIES.search(text)
     if first:
@@ -110,23 +118,14 @@ def _outline(data: bytes) -> object:
             entries.append(memoryview(data)[found.end() : end])
             found = _NEXT_ENTRY.match(text, end)
         with suppress(json.JSONDecodeError):
-            match decoder.decode(_text(data[: first.end()] + data[end:])):
+            match json.loads(data[: first.end()] + data[end:], strict=False):
                 case {"log": {"entries": []} as log}:
                     return {"log": {**log, "entries": entries}}
-    return decoder.decode(_text(data))
+    return json.loads(data, strict=False)
 
 
 def _entry(entry: object) -> object:
-    return json.loads(_text(bytes(entry)), strict=False) if isinstance(entry, memoryview) else entry
-
-
-def _text(data: bytes) -> str:
-    encoding = json.detect_encoding(data)
-    try:
-        return data.decode(encoding)
-    except UnicodeDecodeError:
-        # An editor on Windows has saved the file in its own code page.
-        return data.decode("cp1252" if encoding == "utf-8" else encoding, "replace")
+    return json.loads(bytes(entry), strict=False) if isinstance(entry, memoryview) else entry
 
 
 def _beside(har: Path, name: str) -> bytes | None:

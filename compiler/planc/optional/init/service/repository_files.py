@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import itertools
 import json
 import re
@@ -13,6 +12,7 @@ from typing import Any
 
 from planc.optional.init.recording.survey.api_discovery import project_files
 from planc_formats.optional.compose.loader import read_file
+from planc_host.text_files import decode_text
 
 _MAX_BYTES, _MAX_SOURCES = 2**19, 2000
 _ASIDE = re.compile(
@@ -27,8 +27,7 @@ def text_of(path: Path) -> str:
         data = (read_file(str(path)) or b"")[:_MAX_BYTES]
     except PermissionError:
         return ""
-    is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    return re.sub(r"\r\n?", "\n", data.decode("utf-16" if is_wide else "utf-8-sig", "replace"))
+    return decode_text(data, "replace")
 
 
 def is_aside(path: str) -> bool:

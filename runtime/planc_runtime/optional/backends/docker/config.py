@@ -16,6 +16,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from planc_host.text_files import SAVE_AS_UTF8, NotText, decode_text
 from planc_runtime.errors import CannotRun
 
 _FILE = "planc.yaml"
@@ -46,8 +47,10 @@ def _parse(file: Path) -> DockerConfig:
     import yaml
 
     try:
-        content = yaml.safe_load(file.read_text(encoding="utf-8-sig")) or {}
+        content = yaml.safe_load(decode_text(file.read_bytes())) or {}
         section = (content.get("backends") or {}).get("docker") or {}
+    except NotText as error:
+        raise CannotRun(f"{_FILE}:{error.line}: the file {error}", help=SAVE_AS_UTF8) from None
     except (OSError, yaml.YAMLError, AttributeError) as error:
         raise CannotRun(f"{_FILE} cannot be read: {error}") from None
     return _validate(section)

@@ -11,6 +11,7 @@ from typing import Any
 
 import yaml
 
+from planc_host.text_files import SAVE_AS_UTF8, NotText, decode_text
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.targets import Release
 from planc_runtime.optional.kubernetes.client import Client
@@ -66,11 +67,14 @@ def parse(content: bytes, source: str) -> list[Object]:
     """Return the objects in a stream of YAML documents or a JSON document. Raises CannotRun."""
     documents: list[Any]
     try:
+        text = decode_text(content)
         try:
             # JSON may be indented with tabs, which YAML forbids.
-            documents = [json.loads(content)]
+            documents = [json.loads(text)]
         except ValueError:
-            documents = list(yaml.load_all(content, _Loader))
+            documents = list(yaml.load_all(text, _Loader))
+    except NotText as error:
+        raise CannotRun(f"{source}:{error.line} {error}", help=SAVE_AS_UTF8) from None
     except yaml.YAMLError as error:
         # The error's own text quotes the line, which may belong to a Secret.
         mark = getattr(error, "problem_mark", None)

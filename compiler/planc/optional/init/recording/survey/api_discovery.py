@@ -21,13 +21,14 @@ from planc_formats.optional.compose.ports import (
 )
 from planc_formats.optional.compose.service_links import host_names
 from planc_formats.optional.compose.stack import Stack, StackService
+from planc_host.text_files import decode_text
 from planc_vocabulary.products import PRODUCTS
 
 _SKIPPED = frozenset(
     {"node_modules", "vendor", "venv", "site-packages", "target", "dist", "testdata", "fixtures"}
 )
 _MAX_DEPTH, _MAX_FILES, _MAX_BYTES = 12, 20_000, 8 * 2**20
-_VERSION = re.compile(rb"""(?m)(?:^|^\xef\xbb\xbf|["'])(?:openapi|swagger)["']?\s*:\s*["']?[23]""")
+_VERSION = re.compile(r"""(?m)(?:^|["'])(?:openapi|swagger)["']?\s*:\s*["']?[23]""")
 _LOCAL_URL = re.compile(r"(?:localhost|127\.0\.0\.1|0\.0\.0\.0)[\"']?[:,] ?(\d{2,5})\b")
 _CHECKED_PATH = re.compile(r"(?:localhost|127\.0\.0\.1|0\.0\.0\.0)(?::\d+)?(/[\w./-]*)", re.ASCII)
 _BUNDLED = "|".join(name for each in PRODUCTS for name in (each.name, *each.images))
@@ -121,8 +122,7 @@ def _declares_version(path: Path) -> bool:
         data = path.read_bytes()
     except OSError:
         return False
-    # In UTF-16, every second byte of ASCII text is zero.
-    return bool(_VERSION.search(data.removeprefix(b"\xff\xfe").replace(b"\0", b"")))
+    return bool(_VERSION.search(decode_text(data, "replace")))
 
 
 def _server(
