@@ -180,10 +180,12 @@ class Cache:
         import json
 
         from planc_host.atomic_files import write_atomically
+        from planc_host.git_exclusion import make_state_folder
 
         lines = [f"{FORMAT} {self.compiler} {_hex_path(plan)}", *map(self._line, files), ""]
         text = "\n".join([*lines, state, json.dumps(value, separators=(",", ":"))])
         path = self._path(plan)
+        make_state_folder(self.inputs.root)
         try:
             write_atomically(path, text, errors="strict")
         except OSError:

@@ -8,6 +8,7 @@ the last step before the stream. It inserts a space into each marker.
 
 from __future__ import annotations
 
+import os
 import re
 import sys
 
@@ -79,14 +80,27 @@ class DisarmedStream:
         return getattr(self.stream, name)
 
 
+def _open_missing_streams() -> None:
+    """Connect the standard streams that the caller has closed, as with `>&-`, to the null device.
+
+    Otherwise a lock or a pipe would get such a descriptor, and child processes would write to it.
+    """
+    for name, mode in (("stdin", "r"), ("stdout", "w"), ("stderr", "w")):
+        if getattr(sys, name) is None:
+            # A new descriptor is the lowest free one, which is that of the stream.
+            stream = open(os.devnull, mode, encoding="utf-8")  # noqa: SIM115
+            os.set_inheritable(stream.fileno(), True)
+            setattr(sys, name, stream)
+
+
 class DisarmedOutput:
     """A context in which standard output and standard error are disarmed."""
 
     def __enter__(self) -> None:
+        _open_missing_streams()
         self._streams = {name: getattr(sys, name) for name in ("stdout", "stderr")}
         for name, stream in self._streams.items():
-            if stream is not None:
-                setattr(sys, name, DisarmedStream(stream))
+            setattr(sys, name, DisarmedStream(stream))
 
     def __exit__(self, *_: object) -> None:
         for name, stream in self._streams.items():

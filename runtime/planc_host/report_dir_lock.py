@@ -14,8 +14,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from planc_host.system_calls import locks
+from planc_host.written_files import LOCK, record
 
-_LOCK = ".busy"
 _PRIVATE_PREFIX = ".run-"
 _HELD = b"held\n"
 
@@ -30,6 +30,7 @@ class ReportDir:
         """The directory to which this run writes."""
         self.lock = lock
         """The file descriptor of the lock. Every process that inherits it holds the lock."""
+        self._has_left = False
 
     @classmethod
     def take(cls, reports: Path) -> ReportDir:
@@ -61,7 +62,7 @@ class ReportDir:
         free, lock = _try_lock(self.reports)
         if free:
             self.leave()
-            self.folder, self.lock = self.reports, lock
+            self.folder, self.lock, self._has_left = self.reports, lock, False
         return free
 
     def __enter__(self) -> ReportDir:
@@ -71,7 +72,10 @@ class ReportDir:
         self.leave()
 
     def leave(self) -> None:
-        """Release the lock."""
+        """Record what the run has written, and release the lock."""
+        if not self._has_left:
+            self._has_left = True
+            record(self.folder)
         if self.lock is not None:
             os.close(self.lock)
             self.lock = None
@@ -82,7 +86,7 @@ def finished_private_dirs(reports: Path) -> Iterator[Path]:
     for folder in sorted(reports.glob(f"{_PRIVATE_PREFIX}*")):
         try:
             # A directory that was just created is not locked yet.
-            if (folder / _LOCK).read_bytes() != _HELD:
+            if (folder / LOCK).read_bytes() != _HELD:
                 continue
             free, lock = _try_lock(folder)
         except OSError:
@@ -98,7 +102,7 @@ def _try_lock(folder: Path) -> tuple[bool, int | None]:
 
     On a file system without locks, every directory counts as free.
     """
-    lock = locks.open_lock_file(folder / _LOCK)
+    lock = locks.open_lock_file(folder / LOCK)
     try:
         locks.lock(lock, wait=False)
     except BlockingIOError:

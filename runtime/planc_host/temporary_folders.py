@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from planc_host.git_exclusion import exclude_folder
 from planc_host.output_folders import SCRATCH_MARKER
 from planc_host.system_calls import locks
 
@@ -27,6 +28,7 @@ def scratch_folder(parent: Path, prefix: str) -> Iterator[Path]:
             shutil.rmtree(marker.parent)
     scratch = tempfile.TemporaryDirectory(prefix=prefix, dir=parent, ignore_cleanup_errors=True)
     with scratch as folder, locks.locked_new_file(Path(folder, SCRATCH_MARKER)):
+        exclude_folder(folder)
         yield Path(folder)
 
 

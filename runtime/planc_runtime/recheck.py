@@ -20,6 +20,7 @@ from random import Random
 from typing import Any
 
 from planc_host.ci_commands import DisarmedOutput, disarm_json
+from planc_host.git_exclusion import exclude_bytecode
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.durability_coverage_check import Fault
@@ -247,6 +248,7 @@ def _model(name: str) -> Any:
             known = ", ".join(MODELS)
             raise CannotRun(f"there is no model {name!r}", help=f"use one of {known}, or MODULE:F")
         return name
+    exclude_bytecode()
     sys.path.insert(0, str(Path.cwd()))
     try:
         found = getattr(import_module(module), function, None)

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from planc.cli.console import print_error
 from planc.errors import UsageError
+from planc_host.git_exclusion import make_state_folder
 
 FOLDER = ".planc"
 
@@ -43,10 +44,10 @@ def version() -> str:
 
 
 def _write(text: str) -> Path:
+    make_state_folder(os.curdir)
     for folder in (Path(FOLDER), Path(tempfile.gettempdir())):
         path = folder / f"crash-{os.getpid()}.txt"
         try:
-            folder.mkdir(exist_ok=True)
             path.write_text(text, encoding="utf-8", errors="backslashreplace")
         except OSError:
             continue

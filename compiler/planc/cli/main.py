@@ -64,8 +64,6 @@ exit status:
 def main(arguments: list[str] | None = None) -> int:
     """Run one command line and return its exit status. This function never raises."""
     is_process = arguments is None
-    if is_process:
-        _replace_closed_input()
     arguments = sys.argv[1:] if arguments is None else arguments
     with DisarmedOutput():
         status = _status_of(arguments, is_process=is_process)
@@ -93,14 +91,6 @@ def _status_of(arguments: list[str], *, is_process: bool) -> int:
         return CANNOT_RUN
     except Exception as error:
         return _unexpected(error, arguments)
-
-
-def _replace_closed_input() -> None:
-    """Otherwise a lock or a pipe would get the descriptor 0, which no session can inherit."""
-    if sys.stdin is None:
-        import os
-
-        os.open(os.devnull, os.O_RDONLY)
 
 
 def _tune_startup(verb: str) -> None:
@@ -187,8 +177,7 @@ def _output_is_lost(arguments: list[str]) -> bool:
     """Return whether a write has failed. After `planc list | head`, that is no loss."""
     from planc_host.closed_output import write_error
 
-    if sys.stdout is not None:
-        sys.stdout.flush()
+    sys.stdout.flush()
     if (error := write_error()) is None:
         return False
     if not isinstance(error, BrokenPipeError):

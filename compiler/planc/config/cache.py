@@ -34,7 +34,9 @@ def load_cached(root: str | os.PathLike[str], text: str) -> dict[str, Any] | Non
 def store_cached(root: str | os.PathLike[str], text: str, settings: dict[str, Any]) -> None:
     """Cache the settings for this text. Write errors are ignored."""
     from planc_host.atomic_files import write_atomically
+    from planc_host.git_exclusion import make_state_folder
 
+    make_state_folder(root)
     path = os.path.join(root, _CACHE_FILE)
     try:
         content = json.dumps(

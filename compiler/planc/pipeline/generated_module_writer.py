@@ -1,6 +1,7 @@
 """Transactional writer of generated Python modules.
 
-All modules are first written to temporary files, which are renamed only if every write succeeded.
+All modules are first written to a scratch folder, and are moved only if every write succeeded. A
+signal waits for the end. Git ignores the folder that a kill leaves, and the next write removes it.
 """
 
 from __future__ import annotations
@@ -47,30 +48,43 @@ def write(result: Result, *, upgrades: bool = False) -> list[Drift]:
         from planc.pipeline.missing_planc_guard import with_guard
 
         drifts = with_guard(result, drifts)
-    _Transaction(root).put(drifts)
+    if drifts:
+        from planc_host.deferred_stops import deferring_stops, is_stop_deferred
+
+        with deferring_stops():
+            _Transaction(root, result.config.generated).put(drifts)
+            if is_stop_deferred():
+                raise KeyboardInterrupt
     return drifts
 
 
 class _Transaction:
     """Writes temporary files and then renames them, with rollback on failure."""
 
-    def __init__(self, root: str) -> None:
+    def __init__(self, root: str, generated: str) -> None:
         self.root = root
-        self.temporary: dict[str, str] = {}
+        self.generated = os.path.normpath(os.path.join(root, generated))
         self.folders: list[str] = []
 
     def put(self, drifts: list[Drift]) -> None:
+        from pathlib import Path
+
+        from planc_host.temporary_folders import scratch_folder
+
         done: list[Drift] = []
-        current = ""
+        current = drifts[0].path
         try:
-            for each in drifts:
-                current = each.path
-                if each.kind != "orphaned":
-                    self._write_temporary(each)
-            for each in drifts:
-                current = each.path
-                self._place(each)
-                done.append(each)
+            self._make_folder(self.generated)
+            with scratch_folder(Path(self.generated), ".planc-") as scratch:
+                drafts = {os.path.join(scratch, str(n)): each for n, each in enumerate(drifts)}
+                for draft, each in drafts.items():
+                    current = each.path
+                    if each.kind != "orphaned":
+                        self._write_draft(each, draft)
+                for draft, each in drafts.items():
+                    current = each.path
+                    self._place(each, draft)
+                    done.append(each)
         except OSError as error:
             self._undo(done)
             from planc.pipeline.project_diagnostics import unwritable
@@ -78,12 +92,9 @@ class _Transaction:
             reason = error.strerror or type(error).__name__
             raise OutputError([unwritable(current, reason)]) from error
 
-    def _write_temporary(self, each: Drift) -> None:
-        path = os.path.join(self.root, each.path)
-        self._make_folder(os.path.dirname(path))
-        temporary = f"{path}.{os.getpid()}.new"
-        self.temporary[each.path] = temporary
-        with open(temporary, "w", encoding="utf-8", newline="") as file:
+    def _write_draft(self, each: Drift, draft: str) -> None:
+        self._make_folder(os.path.dirname(os.path.join(self.root, each.path)))
+        with open(draft, "w", encoding="utf-8", newline="") as file:
             file.write(each.new)
 
     def _make_folder(self, folder: str) -> None:
@@ -92,14 +103,13 @@ class _Transaction:
             os.mkdir(folder)
             self.folders.append(folder)
 
-    def _place(self, each: Drift) -> None:
+    def _place(self, each: Drift, draft: str) -> None:
         path = os.path.join(self.root, each.path)
         remove_bytecode(path)
         if each.kind == "orphaned":
             os.remove(path)
         else:
-            os.replace(self.temporary[each.path], path)
-            del self.temporary[each.path]
+            os.replace(draft, path)
 
     def _undo(self, done: list[Drift]) -> None:
         """Roll back. If one step fails, the others are still attempted."""
@@ -109,8 +119,6 @@ class _Transaction:
                 _ignore_os_error(os.remove, path)
             else:
                 _ignore_os_error(_restore, path, each.old)
-        for temporary in self.temporary.values():
-            _ignore_os_error(os.remove, temporary)
         for folder in reversed(self.folders):
             _ignore_os_error(os.rmdir, folder)
 

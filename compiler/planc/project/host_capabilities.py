@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc.errors import UsageError
 from planc_host.atomic_files import write_atomically
+from planc_host.git_exclusion import make_state_folder
 from planc_host.network_mode_variable import VARIABLE
 from planc_host.optional_parts import DOCTOR, PORTABLE_DOCTOR
 from planc_host.platform_support import remedy, unsupported_reason
@@ -108,8 +109,8 @@ class HostCapabilities:
 
     def _write_cache(self, found: dict[str, Any]) -> None:
         """Cache the result. A folder that is not writable is not an error."""
+        make_state_folder(self._cache_file.parents[1])
         with contextlib.suppress(OSError):
-            self._cache_file.parent.mkdir(exist_ok=True)
             write_atomically(self._cache_file, json.dumps({"of": _cache_key(), "found": found}))
 
 

@@ -26,6 +26,9 @@ def pytest_load_initial_conftests(
     """Turn off pytest-cov, which starts in this hook. `--no-cov` is unknown without it."""
     if not is_started_by_planc(early_config):
         return (yield)
+    from planc_host.git_exclusion import exclude_bytecode
+
+    exclude_bytecode()
     if not _was_typed(early_config, "--cov"):
         early_config.known_args_namespace.cov_source = []
     yield

@@ -14,7 +14,6 @@ from typing import IO, TYPE_CHECKING, Any
 
 import pytest
 
-from planc_host.report_dir_lock import ReportDir
 from planc_host.system_calls.descriptors import descriptor_of_parent
 from planc_runtime import parent_watchdog
 from planc_runtime.errors import PlancError
@@ -39,6 +38,7 @@ from planc_runtime.session_request import TERMINAL_VARIABLE, SessionRequest
 from planc_vocabulary.controls.argument_parser import SURVEY
 
 if TYPE_CHECKING:
+    from planc_host.report_dir_lock import ReportDir
     from planc_runtime.pytest_plugin.result_recorder import ResultRecorder
     from planc_runtime.pytest_plugin.run_history import RunHistory
 
@@ -135,7 +135,8 @@ class Session:
         if report.fspath.endswith(".plan"):
             self._filter_terminal()
 
-    def pytest_sessionstart(self) -> None:
+    def pytest_sessionstart(self, session: pytest.Session) -> None:
+        self._session = session
         if not self._is_xdist_worker and TERMINAL_VARIABLE in os.environ:
             from planc_runtime.debugger import DebuggerState
 
@@ -195,6 +196,13 @@ class Session:
         """Tell the controller, which collects nothing, before xdist lets it start the tests."""
         self._record(session.items, _Choice.NOW)
         plans = {plan for _, plan in self._collected}
+        if plans or self._uncollected:
+            from planc_host import git_exclusion
+
+            git_exclusion.exclude_bytecode()
+            git_exclusion.exclude_earlier_bytecode()
+            for root in {plan.root for plan in plans}:
+                git_exclusion.make_state_folder(root)
         for test in self._uncollected:
             if test.plan not in plans:
                 self._add(test, _Choice.OTHER_SHARD if self._other_shard(test) else _Choice.NOW)
@@ -330,9 +338,15 @@ class Session:
         from planc_runtime.results.manifest import begin_run, continue_run
 
         request = self._request
+        if not is_started_by_planc(self._config):
+            from planc_runtime.pytest_plugin.last_verdict import LastVerdict
+
+            self._config.pluginmanager.register(LastVerdict(self._session))
+        self._claim_outputs()
         if request.lock_fd is None:
             for reports in self._selected_plans():
                 self._lock(reports)
+            self._claim_outputs()
         prepare = continue_run if request.phase > 1 else begin_run
         selected = self._selected_plans()
         with self._exit_on_error():
@@ -349,6 +363,21 @@ class Session:
         self._emit(progress_messages.SessionStarted(len(tests), backend, request.seed, first))
         self._recorder.add_uncollected()
 
+    def _claim_outputs(self) -> None:
+        """Stop if the run would replace a file of the user's."""
+        from planc_runtime.results.report_outputs import claim_for_run, outputs_of_run
+
+        if is_started_by_planc(self._config) and self._request.lock_fd is None:
+            return  # The command has claimed or created the whole directory.
+        for reports, plans in self._selected_plans().items():
+            keys = [plan.key for plan in plans]
+            if self._config.getoption("lf", False):
+                from planc_runtime.report.results_reader import plan_folders
+
+                keys += (each.relative_to(reports).as_posix() for each in plan_folders(reports))
+            with self._exit_on_error():
+                claim_for_run(reports, outputs_of_run(keys), "--planc-reports DIR")
+
     def _keep_history(self, reports: Path, plans: list[PlanInProject]) -> None:
         if not is_started_by_planc(self._config) and not self._request.phase:
             from planc_runtime.pytest_plugin.run_history import RunHistory
@@ -361,6 +390,8 @@ class Session:
 
     def _lock(self, reports: Path) -> None:
         """Lock a report directory, or switch to a side directory if another run holds it."""
+        from planc_host.report_dir_lock import ReportDir
+
         # The workers of pytest-xdist already have the path, so it can no longer change.
         has_xdist_workers = self._config.getoption("dist", "no") != "no"
         # The next write reports a directory that is not writable.
@@ -373,6 +404,7 @@ class Session:
                     returncode=2,
                 )
             self._locked[reports] = directory
+            self._config.add_cleanup(directory.leave)
 
     # --- execution
 

@@ -63,6 +63,11 @@ _REMEDIES = {
     "SQLITE_FULL": "free some space",
 }
 _DAMAGED = "restore an intact copy, or delete it to start over"
+_FIRST_COLUMNS = ["id", "plan", "at", "backend"]
+
+
+class _ForeignStoreError(ValueError):
+    """The file is a database of the user's, which must stay as it is."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -140,7 +145,7 @@ def store_error(trends: Mapping[str, Trend]) -> str:
 
 
 def _error_message(error: Exception) -> str:
-    if isinstance(error, UnsupportedVersion):
+    if isinstance(error, UnsupportedVersion | _ForeignStoreError):
         return str(error)
     name = getattr(error, "sqlite_errorname", "")
     remedy = next(
@@ -157,6 +162,9 @@ def _add(
 ) -> None:
     if (version := db.execute("PRAGMA user_version").fetchone()[0]) > TRENDS:
         raise UnsupportedVersion(FILE, version, TRENDS)
+    tables = db.execute("SELECT name FROM sqlite_master WHERE type = 'table'").fetchall()
+    if tables and [row[1] for row in db.execute("PRAGMA table_info(runs)")][:4] != _FIRST_COLUMNS:
+        raise _ForeignStoreError(f"{FILE} is not planc's: move it, or use --reports DIR")
     db.executescript(SCHEMA)
     if version < TRENDS:
         db.execute(f"PRAGMA user_version = {TRENDS}")

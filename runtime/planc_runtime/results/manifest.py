@@ -47,7 +47,7 @@ PLAN_OUTPUTS = (
     "summary.json",
 )
 """The files and folders that a run writes into the folder of a plan."""
-_RUN_OUTPUTS = (
+RUN_OUTPUTS = (
     quality_gate_results.FILE_NAME,
     GATES_JUNIT,
     RUN_COVERAGE,
@@ -192,7 +192,7 @@ def begin_run(reports: Path, plans: Iterable[str], *, new_baseline: bool = False
     keys = sorted(plans)
     with explain_write_errors(reports):
         check_writable(reports)
-        for name in _RUN_OUTPUTS:
+        for name in RUN_OUTPUTS:
             remove_tree(reports / name)
         write_manifest(reports, RunManifest(plans=keys, new_baseline=new_baseline))
         for key in keys:

@@ -22,6 +22,7 @@ from planc_runtime.results.manifest import (
     read_manifest,
     write_manifest,
 )
+from planc_runtime.results.report_outputs import claim_for_run, outputs_of_run
 from planc_runtime.results.write_errors import explain_write_errors
 
 _FILES_WITH_PATHS = ("summary.json", "events.jsonl")
@@ -38,6 +39,8 @@ def merge_concurrent_runs(directory: ReportDir) -> None:
     if not directory.aside:
         add_finished_runs(directory.reports)
     elif directory.switch_to_shared():
+        plans = (read_manifest(side) or RunManifest()).plans
+        claim_for_run(directory.reports, outputs_of_run(plans))
         with suppress(FileNotFoundError):
             os.replace(side / _LOG, directory.reports / _LOG)
         replace_run(directory.reports, [side])
@@ -71,6 +74,7 @@ def add_finished_runs(reports: Path) -> None:
         for side in finished_private_dirs(reports):
             manifest = read_manifest(side) or RunManifest()
             for plan in sorted(set(manifest.plans) - set(last.plans)):
+                claim_for_run(reports, outputs_of_run([plan]))
                 clear_plan(reports, plan)
                 _copy_plan(side, reports, plan)
 

@@ -38,28 +38,10 @@ def test_a_gitignore_that_is_there_stays(tmp_path: Path) -> None:
     assert (tmp_path / "planc.yaml").exists()
 
 
-@pytest.mark.parametrize(
-    ("ignored", "note"),
-    [
-        ("*.pyc\n", "note: add .planc/ and reports/ to"),
-        ("\ufeff.planc\r\n", "note: add reports/ to"),
-        ("/reports/\n.planc/\n", ""),
-    ],
-)
-def test_the_outputs_that_are_not_ignored_are_named(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str], ignored: str, note: str
-) -> None:
-    (tmp_path / ".gitignore").write_text(ignored)
-    assert main(["init", str(tmp_path)]) == 0
-    notes = [line for line in capsys.readouterr().out.splitlines() if line.startswith("note")]
-    assert notes == ([f"{note} {tmp_path / '.gitignore'}"] if note else [])
-
-
-def test_a_reports_folder_of_the_project_is_neither_used_nor_ignored(tmp_path: Path) -> None:
+def test_a_reports_folder_of_the_project_is_not_used(tmp_path: Path) -> None:
     (tmp_path / "reports").mkdir()
     assert main(["init", str(tmp_path)]) == 0
     assert "reports: planc-reports\n" in (tmp_path / "planc.yaml").read_text()
-    assert (tmp_path / ".gitignore").read_text().split()[-1] == "planc-reports/"
 
 
 def test_a_file_is_no_folder(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

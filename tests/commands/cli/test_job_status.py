@@ -15,6 +15,7 @@ import pytest
 
 from planc.cli.main import main
 from planc_host.report_dir_lock import ReportDir
+from planc_runtime.results.report_outputs import MUTATE, replacing_outputs
 
 pytestmark = pytest.mark.process
 
@@ -141,8 +142,9 @@ def test_a_closed_pipe_does_not_change_the_status_of_other_verbs(notes, argument
 def test_a_mutation_run_that_is_cut_off_leaves_no_earlier_matrix(tmp_path, monkeypatch, planc):
     planc("init", str(tmp_path / "demo"))
     monkeypatch.chdir(tmp_path / "demo")
-    Path("reports/mutate").mkdir(parents=True)
-    Path("reports/mutate/junit.xml").write_text("<testsuites/>")
+    with replacing_outputs(Path("reports"), [MUTATE]):
+        Path("reports/mutate").mkdir()
+        Path("reports/mutate/junit.xml").write_text("<testsuites/>")
     assert with_closed_output("mutate") == 2
     assert not Path("reports/mutate/junit.xml").exists()
 

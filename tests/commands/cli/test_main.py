@@ -84,7 +84,7 @@ def test_an_internal_error_is_written_to_a_file(
     printed = capsys.readouterr()
     assert "Traceback" not in printed.err + printed.out
     assert "RuntimeError" in printed.err
-    [file] = (tmp_path / crash_report.FOLDER).iterdir()
+    [file] = (tmp_path / crash_report.FOLDER).glob("crash-*")
     assert "a defect" in file.read_text()
     assert str(file.relative_to(tmp_path)) in printed.err
 

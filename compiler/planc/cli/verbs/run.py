@@ -43,7 +43,7 @@ from planc.execution.runner.phased_execution import check_phases, run_phases
 from planc.execution.runner.purposes import TEST
 from planc.execution.runner.pytest_node_id_parser import chosen_tests, without_tests
 from planc.execution.runner.pytest_supervisor import on_stop_signal
-from planc.execution.runner.report_dir import lock_or_side_dir
+from planc.execution.runner.report_dir import lock_or_side_dir, replacing
 from planc.execution.runner.report_pipeline import RunReports, preload, report_compile_errors
 from planc.execution.runner.request import RunRequest, new_run_id
 from planc.execution.runner.result import NO_TESTS, RunResult, record_errors
@@ -57,10 +57,12 @@ from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc.project.project import Compiled, Project, key_of
 from planc.project.requirements_catalogue import read_catalogue
 from planc_host import optional_parts
+from planc_host.deferred_stops import deferring_stops
 from planc_host.platform_support import with_backend
 from planc_host.report_dir_lock import ReportDir
 from planc_host.source_snapshot import SourceSnapshot
 from planc_runtime.results.quality_gate_results import GateResults, GateVerdict
+from planc_runtime.results.report_outputs import HUNTED, MEASURED_LINES, SETTING, outputs_of_run
 from planc_runtime.session_request import stack_backend_for
 
 if TYPE_CHECKING:
@@ -70,6 +72,7 @@ if TYPE_CHECKING:
     from planc.config.schema import Gates
     from planc.execution.impact.line_coverage_store import RunConditions
     from planc.pipeline import Result
+    from planc_host.written_files import Output
     from planc_runtime.results.progress_messages import ScenarioResult
 
 
@@ -123,7 +126,10 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
         raise UsageError("there is no terminal for a debugger", "leave out `--pdb`")
     if target is not None and options.dry_run:
         return int(optional_parts.kubernetes_dry_run(options, target, project, selection))
-    with lock_or_side_dir(reports) as directory, contextlib.ExitStack() as stack:
+    with contextlib.ExitStack() as stack:
+        if options.shrink:
+            stack.enter_context(replacing(project.reports(None), [HUNTED], SETTING))
+        directory = stack.enter_context(lock_or_side_dir(reports, _outputs(options, selection)))
         options.report_dir = directory
         run = _Run(options, extra, project, compiled, selection, directory, _sources(project))
         if not selection.compiled.plans:
@@ -135,9 +141,18 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
             )
             stack.enter_context(pod)
             stack.enter_context(place.sessions(project.root, project.config))
-        if options.check_determinism:
-            return run.check_determinism(gates)
-        return run.once(gates, catalogue, f"planc run {shlex.join(own)}")
+        with deferring_stops():
+            if options.check_determinism:
+                return run.check_determinism(gates)
+            return run.once(gates, catalogue, f"planc run {shlex.join(own)}")
+
+
+def _outputs(options: argparse.Namespace, selection: Selection) -> list[Output]:
+    """Return what a run may replace. `--lf` moves the earlier results of all plans."""
+    plans = [plan.key for plan in selection.compiled.plans]
+    if last_failed := options.last_failed:
+        plans += (each.plan for each in last_failed.rerun.earlier.values())
+    return [*outputs_of_run(plans), *([MEASURED_LINES] if options.coverage else [])]
 
 
 def _last_failed(options: argparse.Namespace, project: Project) -> LastFailed | None:
@@ -186,7 +201,8 @@ def _merge(options: argparse.Namespace) -> int:
     for note in require_sources(parts, checkout):
         print(f"note: {note}", flush=True)
     gates, catalogue = _gates(options, project), read_catalogue(project)
-    with lock_or_side_dir(reports) as directory:
+    outputs = outputs_of_run(plan for each in parts for plan in each.manifest.plans)
+    with lock_or_side_dir(reports, outputs) as directory, deferring_stops():
         options.report_dir = directory
         run = _Run(options, (), project, compiled, Selection(compiled), directory, checkout)
         result = merge_jobs(parts, directory.folder)
@@ -497,8 +513,9 @@ def _watch(
         if not selection.compiled.plans:
             print("the edit changes none of the selected scenarios")
             return True
+        reports = project.reports(options.reports)
         with (
-            lock_or_side_dir(project.reports(options.reports)) as directory,
+            lock_or_side_dir(reports, _outputs(options, selection)) as directory,
             _place(options, project, selection).sessions(project.root, project.config),
         ):
             run = _Run(

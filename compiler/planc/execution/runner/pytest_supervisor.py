@@ -20,6 +20,7 @@ from planc.execution.runner.result import INTERRUPTED, RunProgress, RunResult
 from planc.execution.runner.session_launchers import SessionProcess as Process
 from planc.execution.runner.session_launchers import launcher_for
 from planc_host import closed_output
+from planc_host.deferred_stops import is_stop_deferred
 from planc_host.system_calls.processes import (
     FORKS_ANY_WORK,
     KILL,
@@ -204,7 +205,7 @@ def on_stop_signal(stop: Callable[[], None]) -> Iterator[None]:
     previous_handlers = {number: signal.signal(number, handle) for number in STOP_SIGNALS}
     closed_output.LISTENERS.append(request)
     try:
-        if closed_output.write_error() is not None:
+        if closed_output.write_error() is not None or is_stop_deferred():
             request()
         yield
     finally:

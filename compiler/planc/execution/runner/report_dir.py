@@ -4,7 +4,7 @@ and scratch files.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import IO
@@ -12,17 +12,36 @@ from typing import IO
 from planc.errors import UsageError
 from planc_host.report_dir_lock import ReportDir
 from planc_host.system_calls.paths import relative_path
+from planc_host.written_files import Output
 from planc_runtime.errors import PlancError
+from planc_runtime.results.report_outputs import OPTION, claim_for_run, replacing_outputs
 from planc_runtime.session_request import SessionRequest
 
 LOG = "pytest.log"
 _REQUEST = ".request.json"
 
 
-def lock_or_side_dir(reports: Path) -> ReportDir:
+@contextmanager
+def lock_or_side_dir(reports: Path, outputs: Sequence[Output]) -> Iterator[ReportDir]:
     """Lock the report directory, or a new side directory if it is in use. Raises UsageError."""
+    # The results of a side directory end in the shared one too.
+    with as_usage_error():
+        claim_for_run(reports, outputs)
     with _writing(reports):
-        return ReportDir.take(reports)
+        directory = ReportDir.take(reports)
+    with directory:
+        with as_usage_error():
+            claim_for_run(directory.folder, outputs)
+        yield directory
+
+
+@contextmanager
+def replacing(reports: Path, outputs: Sequence[Output], option: str = OPTION) -> Iterator[None]:
+    """Claim outputs for the duration of the block. Raises UsageError."""
+    with ExitStack() as stack:
+        with as_usage_error():
+            stack.enter_context(replacing_outputs(reports, outputs, option))
+        yield
 
 
 def lock_exclusively(reports: Path) -> ReportDir:

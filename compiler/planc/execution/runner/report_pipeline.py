@@ -17,6 +17,7 @@ from planc_runtime.results import manifest
 from planc_runtime.results.merge import merge_concurrent_runs
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.quality_gate_results import GateResults, write_gates
+from planc_runtime.results.report_outputs import claim_for_run, outputs_of_run
 from planc_runtime.results.run_summary import RunSummary
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.results.write_errors import explain_write_errors
@@ -77,7 +78,7 @@ class RunReports:
         If this process is killed from now on, no report has the verdict of an earlier run.
         """
         self._rerun = rerun
-        if not self._has_reports():
+        if not _has_reports(self.folder):
             return
         with self._in_project():
             if rerun is not None:
@@ -148,12 +149,9 @@ class RunReports:
 
     def _analyze_not_started(self, plans: Sequence[str], reason: str) -> None:
         # Earlier reports would be mistaken for this run's. Without any, there is nothing to fix.
-        if self._has_reports():
+        if _has_reports(self.folder):
             manifest.record_not_started(self.folder, plans, reason)
             self._analysis = _analyze(self.folder)
-
-    def _has_reports(self) -> bool:
-        return any((self.folder / name).is_file() for name in ("index.html", manifest.FILE_NAME))
 
     @contextmanager
     def _in_project(self) -> Iterator[None]:
@@ -165,9 +163,17 @@ class RunReports:
 def report_compile_errors(reports: Path, root: Path, plans: Sequence[str], reason: str) -> None:
     """Mark existing reports as outdated, unless another run is writing them."""
     with suppress(OSError, UsageError):
-        if reports.is_dir() and (directory := ReportDir.alone(reports)) is not None:
+        if not _has_reports(reports):
+            return
+        with as_usage_error():
+            claim_for_run(reports, outputs_of_run(plans))
+        if (directory := ReportDir.alone(reports)) is not None:
             with directory:
                 RunReports(directory, root).render_not_started(plans, reason)
+
+
+def _has_reports(folder: Path) -> bool:
+    return any((folder / name).is_file() for name in ("index.html", manifest.FILE_NAME))
 
 
 def _reason_for_no_start(result: RunResult) -> str:

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import os
+from contextlib import suppress
 from pathlib import Path
 
+from planc_runtime.errors import CannotRun
+from planc_runtime.results.report_outputs import claim_for_run, pages_of
 from planc_runtime.results.run_summary import read_plan_source
 
 JUNIT = "junit.xml"
@@ -21,7 +24,11 @@ def remove_stale_junit(reports: Path, root: Path) -> None:
             continue
         folders.remove(_SCENARIOS)
         if JUNIT in files and _is_deleted(Path(directory), root):
-            Path(directory, JUNIT).unlink(missing_ok=True)
+            pages = pages_of(Path(directory).relative_to(reports).as_posix())
+            # The run does not need the place, so a file of the user's just stays.
+            with suppress(CannotRun):
+                claim_for_run(reports, [pages])
+                Path(directory, JUNIT).unlink(missing_ok=True)
 
 
 def _is_deleted(folder: Path, root: Path) -> bool:

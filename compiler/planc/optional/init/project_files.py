@@ -107,8 +107,6 @@ def project_settings(root: Path, backend: str) -> tuple[Config, dict[str, str]]:
         folders = {name: unused_folder(root, name) for name in FOLDERS}
         config = Config(folders["plans"], folders["generated"], folders["reports"], backend)
         files[CONFIG] = _CONFIG.format(**folders, backend=backend)
-    if not os.path.lexists(root / ".gitignore"):
-        files[".gitignore"] = f".planc/\n__pycache__/\n{config.reports}/\n"
     return config, files
 
 

@@ -12,8 +12,7 @@ class OwnFiles:
     def __init__(self, root: Path) -> None:
         settings = read_settings(root)
         plans = Path(os.path.normpath(root / str(settings.get("plans", "plans"))))
-        # `planc init` writes the .gitignore, or asks for lines in it.
-        self._files = {root / name for name in (*FILES, ".gitignore")}
+        self._files = {root / name for name in FILES}
         self._plans = f"{plans}{os.sep}"
         # A folder that is not configured, or that contains the plans, may hold the application.
         named = (settings[each] for each in ("generated", "reports") if each in settings)

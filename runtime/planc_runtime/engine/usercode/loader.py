@@ -11,6 +11,7 @@ from types import ModuleType
 from typing import Any
 from weakref import WeakValueDictionary
 
+from planc_host.git_exclusion import exclude_bytecode
 from planc_host.program_lookup import import_advice, install_module
 from planc_runtime.errors import CannotRun, NotInstalled, PlancError, UserCodeFailed
 
@@ -98,6 +99,7 @@ def _import(name: str, folders: Sequence[Path]) -> ModuleType:
         for loaded_name in [k for k in sys.modules if k == top or k.startswith(f"{top}.")]:
             del sys.modules[loaded_name]
         importlib.invalidate_caches()
+    exclude_bytecode()
     sys.path[:0] = paths
     try:
         return importlib.import_module(name)

@@ -9,7 +9,6 @@ from pathlib import Path
 
 from planc.errors import UsageError
 from planc.optional.cli.init.new_files import (
-    advise_on_gitignore,
     compile_new_plan,
     next_steps,
     write_all,
@@ -92,7 +91,6 @@ def print_notes(notes: Iterable[str]) -> None:
 def conclude(folder: Path, project: StackProject) -> None:
     """Print what the user has to do about a plan that has just been saved."""
     assert project.plan is not None
-    advise_on_gitignore(folder, project.config.reports)
     while project.plan.facts.warnings:
         print(f"warning: {printable(project.plan.facts.warnings.pop(0))}")
     for line in project.report:

@@ -52,17 +52,6 @@ def refuse_to_overwrite(folder: Path, names: Sequence[str], help: str) -> None:
         raise UsageError(f"`{folder / existing[0]}` already exists; nothing was written", help)
 
 
-def advise_on_gitignore(folder: Path, reports: str) -> None:
-    """Name the outputs that the project's .gitignore does not list."""
-    try:
-        lines = (folder / ".gitignore").read_text("utf-8-sig", "replace").splitlines()
-    except OSError:
-        lines = []
-    listed = {line.rstrip().strip("/") for line in lines}
-    if missing := [f"{name}/" for name in (".planc", reports) if name not in listed]:
-        print(f"note: add {' and '.join(missing)} to {folder / '.gitignore'}")
-
-
 def next_steps(folder: Path, commands: Mapping[str, str]) -> None:
     cd_prefix = "" if folder == Path(".") else f"cd {shlex.quote(str(folder))} && "
     print("\ntry it:")

@@ -10,9 +10,12 @@ from collections.abc import Sequence
 from planc.cli import engine_options, kubernetes_options
 from planc.cli.arguments import Parser, output_folder, require_opt_in, require_within, whole_number
 from planc.errors import UsageError
+from planc.execution.runner.report_dir import replacing
 from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS, INCONCLUSIVE
+from planc_host.deferred_stops import deferring_stops
 from planc_host.planted_bug_option import OnePlant
 from planc_host.text_sanitizer import sanitize
+from planc_runtime.results.report_outputs import HUNT_REPORT, HUNTED, SETTING
 from planc_vocabulary import limits
 from planc_vocabulary.units import UNITS
 
@@ -80,8 +83,10 @@ def main(arguments: Sequence[str]) -> int:
     progress = HuntProgress()
     try:
         with (
+            replacing(project.reports(None), [HUNT_REPORT, HUNTED], SETTING),
             kubernetes_options.runner_pod_for(options, target, project, compiled),
             place.sessions(project.root, project.config),
+            deferring_stops(),
         ):
             result = hunt.run(progress)
     finally:

@@ -16,7 +16,6 @@ from planc.config import CONFIG
 from planc.errors import UsageError
 from planc.exit_status import CLEAN
 from planc.optional.cli.init.new_files import (
-    advise_on_gitignore,
     compile_new_plan,
     next_steps,
     write_all,
@@ -157,10 +156,8 @@ def main(arguments: Sequence[str]) -> int:
         again = shlex.join(["planc", "init", *(each for each in arguments if each != _NO_START)])
         if (status := _init_own_system(folder, again, given)) is not None:
             return status
-    reports, files = _example_files(folder)
-    write_all(folder, files, "name another folder: planc init DIR")
+    write_all(folder, _example_files(folder), "name another folder: planc init DIR")
     compile_new_plan(folder / "plans/first.plan")
-    advise_on_gitignore(folder, reports)
     if has_files:
         _advise_on_own_system(folder)
     next_steps(
@@ -177,16 +174,14 @@ def main(arguments: Sequence[str]) -> int:
     return CLEAN
 
 
-def _example_files(folder: Path) -> tuple[str, dict[str, bytes]]:
-    """Return the example's report folder, which is not one of the project's own, and its files."""
+def _example_files(folder: Path) -> dict[str, bytes]:
+    """Return the example's files. Its report folder is not one of the project's own."""
     from planc.optional.init.project_files import unused_folder
 
-    files = {name: data for name, data in starter_files() if not _is_preserved(folder / name)}
+    files = dict(starter_files())
     reports = unused_folder(folder, "reports")
     files[CONFIG] = files[CONFIG].replace(b": reports\n", f": {reports}\n".encode())
-    if ".gitignore" in files:
-        files[".gitignore"] = files[".gitignore"].replace(b"reports/", f"{reports}/".encode())
-    return reports, files
+    return files
 
 
 def _init_system(folder: Path, system: str) -> int:
@@ -197,7 +192,6 @@ def _init_system(folder: Path, system: str) -> int:
     files = {name: text.encode() for name, text in texts.items()}
     write_all(folder, files, "run it with `planc run`, or rename it to get a new one")
     compile_new_plan(folder / path)
-    advise_on_gitignore(folder, config.reports)
     for remedy in missing_prerequisites(root, config, path):
         print(f"before the first run: {remedy}")
     run = "planc run" if config.backend == BACKEND else f"planc run {path} --on {BACKEND}"
@@ -227,7 +221,6 @@ def _init_cluster(folder: Path, given: Namespace) -> int:
     path = f"{config.plans}/cluster.plan"
     files = {name: text.encode() for name, text in {**texts, path: plan}.items()}
     write_all(folder, files, "edit it, or rename it to get a new one")
-    advise_on_gitignore(folder, config.reports)
     keep_variables(root, secrets, {})
     print("note: nothing was started; the plan runs your commands without a sandbox")
     print(f"before the first run: replace each TODO in {folder / path}")
@@ -283,13 +276,6 @@ def _advise_on_own_system(folder: Path) -> None:
 def starter_files() -> Iterator[tuple[str, bytes]]:
     """Yield the names and the contents of the project's files."""
     yield from _walk_files(resources.files("planc.optional.cli") / "starter", "")
-
-
-def _is_preserved(path: Path) -> bool:
-    """Return whether an existing file is left unchanged. Most projects have their own
-    .gitignore.
-    """
-    return path.name == ".gitignore" and path.exists()
 
 
 def _walk_files(folder: Traversable, prefix: str) -> Iterator[tuple[str, bytes]]:

@@ -20,7 +20,7 @@ from planc.cli.arguments import (
 from planc.cli.console import print_line, rich_console, text_width
 from planc.cli.output.diagnostics import compile_plans
 from planc.errors import UsageError
-from planc.execution.runner.report_dir import display_path, lock_exclusively
+from planc.execution.runner.report_dir import display_path, lock_exclusively, replacing
 from planc.execution.runner.request import RunRequest
 from planc.execution.runner.stack_backend import default_backends
 from planc.execution.runner.violation_classification import read_violations
@@ -35,7 +35,9 @@ from planc.optional.mutate.planted.campaign import PlantedBugCampaign
 from planc.optional.mutate.planted.matrix import build
 from planc.optional.mutate.source.mutant_runner import REPORT_FILE, run_mutants
 from planc.project.project import Compiled, Project
+from planc_host.deferred_stops import deferring_stops
 from planc_host.platform_support import where
+from planc_runtime.results.report_outputs import MUTATE
 from planc_vocabulary import limits
 
 
@@ -61,11 +63,12 @@ def main(arguments: Sequence[str]) -> int:
         return FINDINGS
     compiled.require_modules()
     backends = options.on or default_backends(compiled, backends[0])
-    folder = project.reports(options.reports) / "mutate"
+    reports = project.reports(options.reports)
+    folder = reports / "mutate"
     pod = kubernetes_options.runner_pod_for(options, target, project, compiled)
     place = engine_options.place_of(options, backends, project.sources(compiled))
     container = place.sessions(project.root, project.config)
-    with lock_exclusively(folder), pod, container:
+    with lock_exclusively(folder), replacing(reports, [MUTATE]), pod, container, deferring_stops():
         if options.controls:
             return _controls(project, compiled, backends, options, folder / batch_runner.FOLDER)
         if options.source:

@@ -13,7 +13,9 @@ from planc.exit_status import CLEAN, FINDINGS
 from planc.optional.cli.cluster_console import ClusterConsole
 from planc.optional.live.statement_compiler import CompileError
 from planc.optional.live.up_session import BACKENDS, UpSession
+from planc_host.deferred_stops import deferring_stops
 from planc_host.planted_bug_option import AddPlant
+from planc_runtime.results.report_outputs import AUTHORITY, RUN
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -26,7 +28,7 @@ def main(arguments: Sequence[str]) -> int:
     project, backend = session.project, session.backend(options.on)
     place = engine_options.place_of(options, [backend], [options.plan])
     # The name is hidden, because any other could be that of a plan's own reports.
-    with lock_or_side_dir(project.reports(options.reports) / ".up") as directory:
+    with lock_or_side_dir(project.reports(options.reports) / ".up", [RUN, AUTHORITY]) as directory:
         request = RunRequest(
             root=project.root,
             backend=backend,
@@ -39,7 +41,8 @@ def main(arguments: Sequence[str]) -> int:
         if options.coverage:
             from planc.optional.live.coverage_report import report_coverage
 
-            print(report_coverage(directory.folder, project.root))
+            with deferring_stops():
+                print(report_coverage(directory.folder, project.root))
     return FINDINGS if console.has_failed else CLEAN
 
 

@@ -26,6 +26,7 @@ from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.syntax.printer import literal
 from planc_formats.optional.compose.stack import Stack, plan_name
+from planc_host.git_exclusion import make_state_folder
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.products import PRODUCTS
 
@@ -134,6 +135,7 @@ class StackSessions:
         root, path = self.root, f"{self.config.plans}/survey.plan"
         shutil.rmtree(self.reports, ignore_errors=True)
         # A module finds the project from its own path, so the scratch folder is inside it.
+        make_state_folder(root)
         with scratch_dir(root / ".planc", "init-") as scratch:
             exchange, module = Path(scratch, "survey.pickle"), Path(scratch, "test_survey.py")
             exchange.touch(0o600)
