@@ -9,6 +9,7 @@ valid only if there are none.
 from __future__ import annotations
 
 from planc import model as m
+from planc.analysis.allowance_checks import check_allowances
 from planc.analysis.changing_values import (
     check_early_value,
     repeated_parameters,
@@ -103,6 +104,7 @@ class Analyzer:
         file_symbols = FileSymbols(file.path)
         self.files[file.path] = file_symbols
         broken = any(isinstance(node, n.Broken) for node in file.tree.declarations)
+        check_allowances(self.problems, file.tree)
         file_symbols.incomplete = broken or file.incomplete or file.tree.header is None
         for node in file.tree.declarations:
             if isinstance(node, Declared):

@@ -71,7 +71,6 @@ def response_scope(
     visible = visible_fields(scope, names) if isinstance(resolved, m.ClientCall) else names
     fields = {name: Local("word", types.get(name, "any")) for name in visible}
     if not isinstance(resolved, m.HttpCall) and scope.declares(LATENCY_FIELD):
-        # Released plans use this word for their own values.
         fields.pop(LATENCY_FIELD, None)
     if calls.is_http(resolved):
         fields = with_http_status(fields, scope)

@@ -34,7 +34,7 @@ RESPONSE_FIELD_TYPES = {
     **dict.fromkeys(("status", "code", "exit", "changed"), "number"),
 }
 _HIDDEN_BY_PLAN = ("status", "errors")
-"""The fields that a name of the plan hides, because plans use these words for their own values."""
+"""The fields for which the error `hidden-field` assumes that the plan's own name is meant."""
 
 
 def with_words(

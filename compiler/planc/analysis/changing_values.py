@@ -1,7 +1,7 @@
 """Analysis of the values that can change while a scenario runs, and of when a name takes them.
 
-A name is a value, taken when its line runs. In a few places, a plan can only have meant that an
-expression is read again at each use. Those keep that meaning, and get a warning.
+A name is a value, taken when its line runs. In a few places, one value would make a check constant
+or a fault milder than the plan can have meant, so the name is refused there.
 """
 
 from __future__ import annotations
@@ -11,7 +11,6 @@ from collections.abc import Iterator
 from planc import model as m
 from planc.analysis.name_resolution import NameResolver
 from planc.analysis.scope import Scope
-from planc.diagnostics import Severity
 from planc.model.changes import is_choice, makes_unique_value, reads_system
 
 
@@ -22,24 +21,24 @@ def taken_parameters(
     taken = []
     for name, argument in zip(use.parameters, use.arguments, strict=False):
         if name in declared.watched and _reads_state(argument):
-            message = f"`{use.name}` watches `{name}`, so this argument is read again at each use"
-            help = "pass the node or the cluster, and write the condition inside the block"
+            message = f"`{use.name}` watches `{name}`, but an argument is only one value"
+            help = "write this expression inside the block, and pass the node or the cluster"
         elif name in declared.repeated and _selects(argument):
-            message = f"`{use.name}` repeats, and evaluates this argument again at each use"
-            help = "name it with `let` first to keep one value, or choose inside the block"
+            message = f"`{use.name}` repeats, but this argument is only one value for all rounds"
+            help = "write this expression inside the block, or name it with `let` for one value"
         else:
             taken += [name] if _may_change(argument, scope) else []
             continue
-        _warn(names, argument, message, help)
+        names.problems.report("read-at-each-use", argument.span, message, help=help)
     return tuple(taken)
 
 
 def check_early_value(names: NameResolver, name: str, value: m.Expression) -> None:
-    """Warn about a file's `let` that reads the system, although no node runs at its line."""
+    """Refuse a file's `let` that reads the system, although no node runs at its line."""
     if reads_system(value, surely=True) and not is_choice(value):
-        message = f"`{name}` depends on the running system, so it is read again at each use"
+        message = f"`{name}` reads the system, which does not run yet at a `let` of the file"
         help = "write the expression where it is used, or take its value with `let` in the scenario"
-        _warn(names, value, message, help)
+        names.problems.report("read-at-each-use", value.span, message, help=help)
 
 
 def watched_parameters(names: NameResolver, body: tuple[m.Statement, ...]) -> tuple[str, ...]:
@@ -115,9 +114,3 @@ def _may_change(argument: m.Expression, scope: Scope) -> bool:
     variables = (scope.find(each.name) for each in parts if isinstance(each, m.Reference))
     is_mutable = any(each.is_mutable for each in variables if each)
     return is_mutable or reads_system(argument) or makes_unique_value(argument)
-
-
-def _warn(names: NameResolver, value: m.Expression, message: str, help: str) -> None:
-    names.problems.report(
-        "read-at-each-use", value.span, message, help=help, severity=Severity.WARNING
-    )

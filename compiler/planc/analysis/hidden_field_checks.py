@@ -1,7 +1,7 @@
 """Checks for a word that is both a name of the plan and a field of a response or a request.
 
-Which of them wins depends on the place, and released plans rely on that. So a collision is a
-warning, unless it leaves a condition nothing to check.
+A reader cannot tell which is meant, so it is an error. The help says which one the analysis has
+taken, so that a renaming keeps the meaning.
 """
 
 from __future__ import annotations
@@ -27,44 +27,34 @@ class FieldScope(Scope):
 
 
 def check_hidden_field(problems: DiagnosticSink, name: str, use: Span, scope: Scope) -> None:
-    """Warn if a word that an expression reads has both meanings."""
+    """Report a word that an expression reads, and that has both meanings."""
     owner = next((each for each in scope.chain() if isinstance(each, FieldScope)), None)
     if owner is None or (declared := _colliding_name(name, owner)) is None:
         return
     field = f"the field of the {owner.subject}"
     if name in owner.names and name not in owner.parameters:
         message = f"`{name}` is {field} here, and hides the plan's `{name}`"
+        help = f"give the plan's `{name}` another name, and keep this word for the field"
     else:
         message = f"`{name}` is the plan's name here, and hides {field}"
-    help = f"give the plan's `{name}` another name"
-    problems.report(
-        "hidden-field", use, message, help=help, first=declared, severity=Severity.WARNING
-    )
+        help = f"give the plan's `{name}` another name, here too"
+    problems.report("hidden-field", use, message, help=help, first=declared)
 
 
 def check_reads_response(problems: DiagnosticSink, has: m.Expression, scope: FieldScope) -> None:
-    """Report a `has` whose result does not depend on the response, whose fields `scope` adds."""
+    """Warn of a `has` whose result does not depend on the response, whose fields `scope` adds."""
     names = [each for each in m.walk(has) if isinstance(each, m.Reference)]
-    colliding = [each.name for each in names if _colliding_name(each.name, scope)]
-    if not any(each.means == "word" and each.name in scope.names for each in names):
-        message = "this condition reads nothing of the response"
-    elif colliding and _compares_name_with_itself(has):
-        message = f"this compares the response's `{colliding[0]}` with itself"
-    else:
+    # A hidden field has its own error.
+    if any(e.name in scope.names if e.means == "word" else e.name in scope.fields for e in names):
         return
-    if colliding:
-        help, severity = f"give the plan's `{colliding[0]}` another name", Severity.ERROR
-    else:
-        fields = ", ".join(f"`{name}`" for name in scope.names)
-        help, severity = f"use one of its fields: {fields}", Severity.WARNING
-    problems.report("response-not-read", has.span, message, help=help, severity=severity)
-
-
-def _compares_name_with_itself(condition: m.Expression) -> bool:
-    match condition:
-        case m.Operator(operands=(m.Reference() as left, m.Reference() as right)):
-            return (left.name, left.key) == (right.name, right.key)
-    return False
+    fields = ", ".join(f"`{name}`" for name in scope.names)
+    problems.report(
+        "response-not-read",
+        has.span,
+        "this condition reads nothing of the response",
+        help=f"use one of its fields: {fields}",
+        severity=Severity.WARNING,
+    )
 
 
 def _colliding_name(name: str, scope: FieldScope) -> Span | None:

@@ -17,7 +17,6 @@ from planc.analysis.type_compatibility import (
     replace,
     with_unit,
 )
-from planc.diagnostics import Severity
 from planc.syntax import nodes as n
 from planc_vocabulary.measures import MEASURES
 
@@ -129,43 +128,23 @@ def _comparison(
                     help="count(...) returns a number" if fits(value.type, "list") else "",
                 )
                 return resolver.placeholder(node.span)
-    _check_role(resolver, node, left, right)
-    _warn_of_unknown_role(resolver, right, left)
+    _check_role(resolver, left, right)
+    _check_role(resolver, right, left)
     return _fold_constants(resolver, node, "bool", left, right)
 
 
-def _check_role(
-    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
-) -> None:
+def _check_role(resolver: ResolverBase, role: m.Expression, name: m.Expression) -> None:
     """Check that a role is compared only with a role that the service declares."""
-    if unknown := _unknown_role(resolver, left, right):
-        resolver.problems.unknown("unknown-role", node.right.span, *unknown)
-
-
-def _warn_of_unknown_role(resolver: ResolverBase, role: m.Expression, name: m.Expression) -> None:
-    """Released plans may have such a name in a list or on the left, so it is no error there."""
-    if unknown := _unknown_role(resolver, role, name):
-        message, _, roles = unknown
-        help = f"its roles are: {', '.join(roles) or 'none'}"
-        resolver.problems.report(
-            "impossible-value", name.span, message, help=help, severity=Severity.WARNING
-        )
-
-
-def _unknown_role(
-    resolver: ResolverBase, role: m.Expression, name: m.Expression
-) -> tuple[str, str, list[str]] | None:
-    """Return a message, the name and the declared roles, if a role never has that name."""
     match role:
         case m.Apply(function="role", arguments=(target,)) | m.Member(field="role", value=target):
             services = resolver.names.services(target)
         case _:
-            return None
+            return
     roles = [each for service in services for each in service.role_names()]
     word = constant_folding.value_of(name) if constant_folding.known(name) else None
     if services and isinstance(word, str) and word not in roles:
-        return f"`{services[0].name}` has no role `{word}`", word, roles
-    return None
+        message = f"`{services[0].name}` has no role `{word}`"
+        resolver.problems.unknown("unknown-role", name.span, message, word, roles)
 
 
 def _comparable(op: str, left: str, right: str) -> bool:
@@ -208,7 +187,7 @@ def _search(
         return m.Operator(span=node.span, type="bool", op=node.op, operands=(left, right))
     if node.op != "matches" and isinstance(container, m.ListOf):
         for item in container.items:
-            _warn_of_unknown_role(resolver, part, item)
+            _check_role(resolver, part, item)
     allowed = ("text",) if node.op == "matches" else ("list", "text", "record", "nodes", "cluster")
     if container.type != "any" and container.type not in allowed:
         resolver.problems.report(

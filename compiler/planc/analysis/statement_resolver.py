@@ -12,7 +12,7 @@ from planc.analysis.expectation_resolver import ExpectationResolver
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.fault_resolver import FaultResolver
 from planc.analysis.generator_source_resolver import resolve_value_source
-from planc.analysis.hidden_measure_checks import check_hidden_measure, comparison_of_variable
+from planc.analysis.hidden_measure_checks import check_hidden_measure
 from planc.analysis.known_bug_resolver import with_mark
 from planc.analysis.loop_resolver import loop_values
 from planc.analysis.operator_type_rules import condition
@@ -60,10 +60,8 @@ class StatementResolver:
         check_hidden_measure(self.problems, node, scope)
         if isinstance(node, n.For) and is_fault_loop(node):
             return self.fault_loop(node, scope, context)
-        found = [self.statement(node, scope, context)]
-        if comparison := comparison_of_variable(node, scope.statements, scope):
-            found.append(self.statement(comparison, scope, context))
-        return tuple(each for each in found if each is not None)
+        found = self.statement(node, scope, context)
+        return () if found is None else (found,)
 
     def fault_loop(self, node: n.For, scope: Scope, context: StatementContext) -> Body:
         """Resolve a loop over declared faults as one loop for each of them."""

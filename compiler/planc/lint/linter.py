@@ -10,7 +10,7 @@ from planc.lint.name_usage import deletion_span
 from planc.lint.registry import Selection
 from planc.lint.rule import Finding, Rule
 from planc.lint.rule_inputs import File, Subject
-from planc.lint.suppressions import DIFF_RULE, Suppression, Suppressions, unused
+from planc.lint.suppressions import Suppression, Suppressions, unused
 from planc.model.plan import OF_SCENARIOS
 from planc.vocabulary.advisories import ADVISORY_NAMES
 
@@ -113,7 +113,7 @@ def _unknown(suppression: Suppression, known: Iterable[str]) -> Finding:
     if suppression.rule in OF_SCENARIOS:
         message = f"`allow {suppression.rule}` has no effect outside a scenario"
         return Finding(suppression.name_span, message, help="move it into each scenario")
-    suggestion = did_you_mean(suppression.rule, [*sorted(known), DIFF_RULE, *OF_SCENARIOS])
+    suggestion = did_you_mean(suppression.rule, [*sorted(known), *OF_SCENARIOS])
     return Finding(
         suppression.name_span,
         f"there is no lint rule or advisory `{suppression.rule}`",

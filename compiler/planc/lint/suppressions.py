@@ -17,8 +17,6 @@ from planc.model.plan import ACCEPTED_CHANGE, OF_SCENARIOS
 from planc.source import Span
 from planc.syntax import nodes as n
 
-DIFF_RULE = "weaker"
-
 
 @dataclass
 class Suppression:
@@ -44,7 +42,7 @@ class Suppressions:
         found = cls()
         for file in files:
             for node, within in _lines(file.tree):
-                is_of_diff = node.rule.id == DIFF_RULE or ACCEPTED_CHANGE.fullmatch(node.rule.id)
+                is_of_diff = ACCEPTED_CHANGE.fullmatch(node.rule.id)
                 if not is_of_diff and not (within and node.rule.id in OF_SCENARIOS):
                     reason = "".join(part for part in node.reason.parts if isinstance(part, str))
                     found.entries.append(

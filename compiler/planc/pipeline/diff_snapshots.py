@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import posixpath
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import PurePosixPath
 
@@ -22,6 +22,7 @@ from planc.diagnostics import Severity
 from planc.pipeline.build import Build
 from planc.pipeline.diff_check_code import MAY_HAVE_CHECK_CODE, CheckFiles
 from planc.pipeline.plan_discovery import find_plans
+from planc.pipeline.project_diagnostics import code_of
 from planc.source import SourceFile, Span
 from planc.syntax import nodes as n
 from planc.tools.diff import Snapshot
@@ -40,6 +41,12 @@ from planc.tools.diff.stack_files import COPIES_FILES, NAMES_CONTAINER_INPUT
 Progress = Callable[[int, int], None]
 """A callback that receives the number of plans read and the total."""
 
+_READABLE_DESPITE = (
+    "allow-weaker", "hidden-field", "hidden-measure", "read-at-each-use", "unknown-role",
+)  # fmt: skip
+"""The errors that leave a whole model. The previous version of a plan may have them, so that the
+change that removes them is compared like any other.
+"""
 _USE = re.compile(rb"""\buse\b[^"\n]*"([^"\n]*)\"""")
 
 
@@ -63,7 +70,8 @@ def snapshots(
     checks = CheckFiles(*trees)
     changed_paths = _changed_plans(sides[0], sides[1], plans[0], plans[1])
     total = len(changed_paths[0]) + len(changed_paths[1])
-    first = _snapshot(sides[0], changed_paths[0], lambda done: progress(done, total))
+    tolerated = set(map(code_of, _READABLE_DESPITE))
+    first = _snapshot(sides[0], changed_paths[0], lambda done: progress(done, total), tolerated)
     second = _snapshot(
         sides[1], changed_paths[1], lambda done: progress(len(changed_paths[0]) + done, total)
     )
@@ -131,20 +139,25 @@ def _removed(root: str) -> dict[str, m.Suppression]:
     }
 
 
-def _snapshot(inputs: Inputs, paths: Iterable[str], progress: Callable[[int], None]) -> Snapshot:
+def _snapshot(
+    inputs: Inputs,
+    paths: Iterable[str],
+    progress: Callable[[int], None],
+    tolerated: Container[str] = (),
+) -> Snapshot:
     build = Build(inputs, None)
     plans, libraries, broken = {}, {}, {}
     for done, path in enumerate(paths, 1):
-        model = build.model(path)
+        model = build.analyzer.plan(path)
         file = build.project.load(path)
-        invalid = tuple(e for e in build.diagnostics(path) if e.severity is Severity.ERROR)
-        if invalid:
+        errors = (each for each in build.diagnostics(path) if each.severity is Severity.ERROR)
+        if invalid := tuple(each for each in errors if each.code not in tolerated):
             broken[path] = invalid
         elif model is not None:
             plans[path] = model
         for each in file.reach():
             allows = [node for node in each.tree.declarations if isinstance(node, n.Allow)]
-            if each.path != path or model is None:
+            if each.path != path or path not in plans:
                 libraries[each.path] = resolve_suppressions(build.analyzer.resolver, allows)
         progress(done)
     return Snapshot(plans, _Sources(build), libraries, broken)

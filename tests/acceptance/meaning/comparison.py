@@ -10,7 +10,7 @@ from planc.syntax import nodes as n
 from planc.syntax import parse
 
 from .compiled import SYSTEM, Observed, defects_of
-from .reference.reports import reported_lines
+from .reference.reports import refused_lines, reported_lines
 from .reference.statements import Interpreter, StepFailed
 
 
@@ -20,6 +20,8 @@ class Expected:
     ended_early: bool
     reported: set[int]
     """The lines that need a warning or an error."""
+    refused: set[int]
+    """The lines that need an error."""
     invalid: set[int]
     """The lines that fail, unless the compiler has refused them."""
     parts: list[str]
@@ -61,6 +63,7 @@ def expected_of(plan: str) -> Expected:
         interpreter.results,
         ended_early,
         reported,
+        refused_lines(file),
         interpreter.invalid_lines,
         parts,
         interpreter.clean_up,
@@ -69,7 +72,9 @@ def expected_of(plan: str) -> Expected:
 
 def disagreement(expected: Expected, observed: Observed) -> str:
     """Return the kind and the details of a difference, with a colon between them, or ""."""
-    if wrongly_refused := observed.errors - expected.reported - expected.invalid:
+    if accepted := expected.refused - observed.errors:
+        return f"not refused: lines {sorted(accepted)}"
+    if wrongly_refused := observed.errors - expected.refused - expected.reported - expected.invalid:
         return f"refused: lines {sorted(wrongly_refused)}"
     if observed.errors:
         return ""

@@ -233,19 +233,13 @@ class Draft:
     # --- names ---
 
     def file_names(self, place):
-        node, number, unique, copy = self.name("node"), self.name(), self.name(), self.name()
-        self.declarations += [
-            f"let {node} = leader(store)",
-            f"let {number} = sum(nodes(store).status.count) + 1",
-            f"let {unique} = unique_number()",
-        ]
+        node, unique, copy = self.name("node"), self.name(), self.name()
+        self.declarations += [f"let {node} = leader(store)", f"let {unique} = unique_number()"]
+        if self.chance(5):
+            # This line is refused, and then nothing else of the plan is tested.
+            self.declarations.append(f"let {self.name()} = sum(nodes(store).status.count) + 1")
         place.nodes += (node,)
-        return [
-            f"let {copy} = [{unique}]",
-            *self.change(place),
-            f"expect «{copy} == [{unique}]»",
-            f"expect «{number}»",
-        ]
+        return [f"let {copy} = [{unique}]", *self.change(place), f"expect «{copy} == [{unique}]»"]
 
     def let_number(self, place):
         name = self.name()
@@ -473,7 +467,7 @@ class Draft:
         if place.is_timed or place.is_concurrent:
             return None
         start = self.time
-        # An argument such as `leader(store)` would be read again here. names.toml has that case.
+        # An argument such as `leader(store)` would be refused here. names.toml has that case.
         body = self.block(place.inner(is_timed=True, nodes=("n1", "n2")))
         period = self.next_slot(start)
         length = self.ticks(2 * (self.time - start) // TICK)

@@ -40,10 +40,6 @@ SCENARIOS = {
     f"never {READ} on all of store fails\nwait 1s\ncrash n2 for 300ms\nwait 1s": "failed",
     f"always {READ} on n1\nwait 1s\ncrash n1 for 300ms\nwait 1s": "failed",
     f"eventually {READ} on n1 within 1s\nwait until within 1s {READ} on n2": "passed",
-    "run traffic for 2s\nlet availability = 10%\nexpect availability >= 99%": "failed",
-    "run traffic for 2s\nlet downtime = 2s\nwait downtime\nexpect downtime < 1s": "passed",
-    "run traffic for 2s { at 1s crash n1 }\nlet availability = 100%\n"
-    "expect availability >= 99.9%": "failed",
 }
 
 
@@ -55,6 +51,6 @@ def test_verdicts(project: Path, planc: Callable[..., Any]) -> None:
     done = planc("run", "--format", "json")
 
     document = json.loads(done.out)
-    assert [each["name"] for each in document["diagnostics"]] == ["hidden-measure"] * 3, done.err
+    assert document["diagnostics"] == [], done.err
     found = {row["title"]: row["verdict"] for row in document["results"]["plans"][0]["scenarios"]}
     assert {body: found[f"s{n}"] for n, body in enumerate(SCENARIOS)} == SCENARIOS, done.err

@@ -50,8 +50,8 @@ BODIES = {
     "warning PLC0332": [
         "expect not (count(r.json) < 0)",
         "expect leaders(store) != none",
-        'expect not (n1.role in ["laeder"])',
     ],
+    "error PLC0241": ['expect not (n1.role in ["laeder"])', 'expect "laeder" != n1.role'],
     "warning PLC0595": [
         "always n1.running",
         "never n1.killed; expect n2.running",
@@ -64,12 +64,10 @@ BODIES = {
         "let term = n1.status.term; always term == 1; wait 1s",
     ],
     "warning PLC0596": [f"expect {READ} has r.code == 200"],
-    "warning PLC0280": [
+    "error PLC0280": [
         f"let value = 5; expect {READ} has json == value",
         f"for status in [200] {{ expect {READ} has code == status }}",
         'let output = "a"; wait until exec "ls" on n1 has output == "a" within 1s',
-    ],
-    "error PLC0596, warning PLC0280": [
         f"let status = 200; expect {READ} has status == 200",
         f'for text in ["a"] {{ expect {READ} has text contains text }}',
     ],

@@ -87,8 +87,8 @@ def test_only_nodes_hide_the_clients(plan, declared, meaning):
     assert isinstance(scenario.body[0].targets[0], meaning)
 
 
-def test_a_name_of_the_plan_still_hides_the_latency(found):
+def test_a_name_of_the_plan_cannot_hide_the_latency(found):
     body = "let latency = 5\nexpect call api.get() has json == latency"
-    [warning] = found(f'{HEAD}scenario "s" {{\n{body}\n}}')
+    [error] = found(f'{HEAD}scenario "s" {{\n{body}\n}}')
 
-    assert "is the plan's name here" in warning.message
+    assert (error.severity.name, "is the plan's name here" in error.message) == ("ERROR", True)

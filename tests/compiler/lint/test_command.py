@@ -156,7 +156,7 @@ def test_a_suppressed_finding_is_not_fixed(project: Path, call: Call) -> None:
 @pytest.mark.parametrize(
     ("name", "text"),
     [
-        ("c.plan", 'plan "x"\nallow weakr "a guess would accept weaker plans"\n'),
+        ("c.plan", 'plan "x"\nallow blind-wat "a guess would silence a rule"\n'),
         ("a.plan", 'plan "x"\nlet patience = 5s\n'),
         ("c.plan", 'library "x"\nallow blind-wait "a plan needs it"\nfault f { wait 9s }\n'),
     ],

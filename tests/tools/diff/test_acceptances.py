@@ -166,14 +166,6 @@ def test_nothing_is_written_after_an_error(review, reason, other):
     assert "allow" not in (review.new / "plans/shop.plan").read_text()
 
 
-def test_allow_weaker_lists_all_that_it_accepts(review):
-    review.edit(LEVEL, in_plan(LOST, ""), append("plans/shop.plan", 'allow weaker "logs"\n'))
-
-    assert review.gate() == 0
-    assert review.output.count('allowed: "logs"') == 2
-    assert "also accepts each later edit" in review.output
-
-
 @pytest.mark.sampled(10)
 @pytest.mark.parametrize("name", revisions.NAMES)
 def test_one_command_accepts_any_change(name, tmp_path, capsys):

@@ -40,8 +40,3 @@ def test_to_accept_is_weaker_and_to_stop_is_stronger(
 @pytest.mark.parametrize("lines", [("", ALLOW), (USE, ""), (ALLOW.replace("the", "our"), "")])
 def test_to_move_or_reword_it_is_no_change(lines: tuple[str, str], tmp_path: Path) -> None:
     assert changes(tmp_path, (ALLOW, ""), lines) == ()
-
-
-def test_allow_weaker_accepts_it(tmp_path: Path) -> None:
-    found = changes(tmp_path, ("", ""), (f'{ALLOW}\nallow weaker "agreed"', ""))
-    assert not any(each.is_unaccepted for each in found)

@@ -365,15 +365,14 @@ def test_fail_on(
 
 
 def test_an_allowed_weakening_does_not_fail(git: Git, capfd: pytest.CaptureFixture[str]) -> None:
-    allow = '  catches ack_early\n  allow weaker "the disks are slower"\n'
-    git.write("plans/store.plan", LOOSER.replace("  catches ack_early\n", allow))
+    git.write("plans/store.plan", LOOSER)
+    diff(capfd, "--against", "main", "--accept", "the disks are slower")
 
     status, out, _ = diff(capfd, "--against", "main", "--fail-on", "weaker")
     assert status == 0
     assert 'allowed: "the disks are slower"' in out
     git.commit("allowed")
-    later = LOOSER.replace("  catches ack_early\n", allow).replace(">= 90%", ">= 50%")
-    git.write("plans/store.plan", later)
+    git.write("plans/store.plan", Path("plans/store.plan").read_text().replace(">= 90%", ">= 50%"))
     assert diff(capfd, "--against", "HEAD", "--fail-on", "weaker")[0] == 1
 
 

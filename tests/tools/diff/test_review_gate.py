@@ -67,12 +67,12 @@ SUSPECT = {
     "unrolled and moved": [(LOOP, ""), ("  expect p99", f"{UNROLLED}\n  expect p99")],
     "unrolled into overlaps": [(CRASHES, "crash n1 for 1s\n    crash n2 for 1s")],
 }
-REASON = ('plan "Carts"\n', 'plan "Carts"\nallow weaker "agreed"\n')
+ACCEPT = ("--accept", "agreed")
 
 
 @pytest.fixture
 def gate(tmp_path, capsys):
-    def run(edits, value="unproven"):
+    def run(edits, value="unproven", options=()):
         assert all(any(old in text for text in FILES.values()) for old, _ in edits)
         for side, applied in (("old", ()), ("new", edits)):
             (tmp_path / side / "plans").mkdir(parents=True, exist_ok=True)
@@ -80,7 +80,9 @@ def gate(tmp_path, capsys):
                 for old, new in applied:
                     text = text.replace(old, new)
                 (tmp_path / side / name).write_text(text)
-        status = main(["diff", str(tmp_path / "old"), str(tmp_path / "new"), "--fail-on", value])
+        status = main(
+            ["diff", str(tmp_path / "old"), str(tmp_path / "new"), "--fail-on", value, *options]
+        )
         output = capsys.readouterr().out
         assert "not compared" not in output, output
         return status, output
@@ -98,11 +100,11 @@ def test_a_harmless_edit_passes(gate, edits):
 def test_any_other_edit_needs_one_line(gate, edits):
     status, output = gate(edits)
     assert (status, "--accept" in output) == (1, True), output
-    assert gate([*edits, REASON])[0] == 0
+    assert gate(edits, options=ACCEPT)[0] == 0
 
 
 def test_the_earlier_values_keep_their_meaning(gate):
     assert gate(SUSPECT["a looser factor"], "weaker")[0] == 0
-    assert gate([*SUSPECT["a looser factor"], REASON], "weaker,different")[0] == 1
+    assert gate(SUSPECT["a looser factor"], "weaker,different", ACCEPT)[0] == 1
     status, output = gate(HARMLESS["the service"], "different")
     assert (status, "1 code against" in output) == (1, True)

@@ -17,7 +17,6 @@ from planc.source.span import Span
 from planc.tools.diff import referenced_code_comparison
 from planc.tools.diff.acceptances import with_acceptances
 from planc.tools.diff.accepted_advisories import compare_accepted_advisories
-from planc.tools.diff.allow_weaker_annotations import Allows
 from planc.tools.diff.change import (
     DIFFERENT,
     NEUTRAL,
@@ -156,21 +155,17 @@ class _Comparator:
         self.found += compare_accepted_advisories(
             self.old.snapshot, self.new.snapshot, self.matches
         )
-        allows = Allows.between(self.old, self.new, self.matches)
         removals = Removals.between(self.old, self.new)
-        found = [self.allowed(_with_caveat(each), allows, removals) for each in self.found]
+        found = [self.allowed(_with_caveat(each), removals) for each in self.found]
         settings = compare_settings(self.old.snapshot.settings, self.new.snapshot.settings)
-        listed = (*allows.listed(found), *removals.listed(found), *settings)
+        listed = (*removals.listed(found), *settings)
         in_order = sorted([*found, *listed], key=_sort_key)
         named = with_acceptances(in_order, self.old.snapshot, self.new.snapshot)
         return sorted(named, key=_sort_key)
 
     @staticmethod
-    def allowed(change: Change, allows: Allows, removals: Removals) -> Change:
-        accepted = allows.accept(change)
-        if not accepted.is_unaccepted:
-            return accepted
-        return accepted.changed(allowed=removals.accept(accepted))
+    def allowed(change: Change, removals: Removals) -> Change:
+        return change.changed(allowed=removals.accept(change)) if change.is_unaccepted else change
 
     def keep(
         self,

@@ -1,9 +1,9 @@
 """Allowlist of intentionally deleted plans (`removed:` in planc.yaml), whose removal `planc diff`
 accepts.
 
-A deleted plan has no line left for an `allow weaker`, so the reason is given in planc.yaml. Like an
-`allow weaker`, an entry applies only to the change that adds it. An entry that existed before
-accepts nothing, and is reported if it would otherwise have applied.
+A deleted plan has no line left for an `allow`, so the reason is given in planc.yaml. An entry
+applies only to the change that adds it. An entry that existed before accepts nothing, and is
+reported if it would otherwise have applied.
 """
 
 from __future__ import annotations

@@ -44,13 +44,12 @@ class Variable:
 
 
 class FileName:
-    """A `let` of the file. A choice is taken at its first use, and anything else at each use."""
+    """A `let` of the file, which takes its value at its first use."""
 
     response = None
 
     def __init__(self, expression, names):
-        read = functools.partial(evaluate, expression, names)
-        self._read = functools.cache(read) if is_choice(expression) else read
+        self._read = functools.cache(functools.partial(evaluate, expression, names))
 
     @property
     def value(self):

@@ -46,7 +46,6 @@ client api over http on port http {
   clash(k, v)  POST "/" json { "{k}": v, "{lower(k)}": 1 }
   ping()       GET "/" unknown when status != code
   denied()     GET "/" fails when status == 201
-  own(status)  GET "/{status}" returns status == "mine"
   polled() flow {
     call ping() until status == 201 within 1s
   }
@@ -111,11 +110,10 @@ def test_a_response_has_the_same_fields_everywhere(project: Path) -> None:
         *(f"expect {step} has {fields.replace('@', '')}" for step in steps),
         *(f"let r = {step}\nexpect {fields.replace('@', 'r.')}" for step in steps),
         "call api.polled()\nexpect call api.denied() fails\nexpect n1.status.seen == 201",
-        'expect call api.own("mine") has value == true',
-        "let status = 404\nexpect call api.ping() has code == status",
+        "let wanted = 404\nexpect call api.ping() has status == wanted",
     )
 
-    assert [each.verdict for each in ran(project, HEAD + text)] == ["passed"] * 8 + ["failed"]
+    assert [each.verdict for each in ran(project, HEAD + text)] == ["passed"] * 7 + ["failed"]
 
 
 @pytest.mark.system

@@ -19,7 +19,6 @@ from planc.tools.diff.render.shared_text import (
     format_affected,
     format_lines,
     needs_reason,
-    notes,
     summary,
 )
 from planc_vocabulary.phrases import shorten
@@ -53,7 +52,7 @@ def render(comparison: Comparison, context: RenderContext) -> str:
     allowed = comparison.count(Verdict.WEAKER) - unaccepted
     if allowed:
         sentence += f"; {allowed} of the weaker ones allowed by their author"
-    head += [f"{sentence}.", "", *(f"> {escape(note)}\n" for note in notes(comparison, context))]
+    head += [f"{sentence}.", "", *(f"> {escape(note)}\n" for note in context.notes)]
     blocks = _broken(comparison)
     weaker = [
         plan

@@ -7,7 +7,6 @@ from __future__ import annotations
 from collections import Counter
 
 from planc.config import CONFIG
-from planc.tools.diff.allow_weaker_annotations import RULE
 from planc.tools.diff.change import LABELS, UNPROVEN, Change
 from planc.tools.diff.compare import Comparison
 from planc.tools.diff.render import RenderContext
@@ -73,15 +72,3 @@ def accepting_line(change: Change, context: RenderContext) -> str:
 
 def accepting_command(context: RenderContext) -> str:
     return f'{context.command} --accept "REASON"'
-
-
-def notes(comparison: Comparison, context: RenderContext) -> list[str]:
-    """Return the notes, with one for each `allow weaker` that has opened the gate."""
-    lines = (each.allowed for each in comparison.changes if context.failing and each.allowed)
-    spans = (each.span for each in lines if each.rule == RULE and each.span.path != CONFIG)
-    warnings = (
-        f"`allow weaker` at {span.path}:{span.line} also accepts each later edit of this branch; "
-        "replace it by using --accept"
-        for span in spans
-    )
-    return [*context.notes, *dict.fromkeys(warnings)]

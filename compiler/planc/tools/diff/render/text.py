@@ -17,7 +17,6 @@ from planc.tools.diff.render.shared_text import (
     format_affected,
     format_lines,
     needs_reason,
-    notes,
     summary,
 )
 
@@ -39,7 +38,7 @@ def render(comparison: Comparison, context: RenderContext) -> str:
     if broken := _broken(comparison, context):
         lines += [broken]
     lines.append(f"{summary(comparison)} against {context.against}")
-    lines += [f"note: {note}" for note in notes(comparison, context)]
+    lines += [f"note: {note}" for note in context.notes]
     if any(_is_stopped(each, context) for each in comparison.changes):
         lines.append(f"help: if this is intended, run: {accepting_command(context)}")
     return "\n".join(lines) + "\n"
