@@ -56,6 +56,7 @@ TOKEN_FORMATS = {
 }
 _TOKEN = re.compile("|".join(TOKEN_FORMATS.values()))
 _SESSION_TOKEN = re.compile(r"(?=.*[0-9A-Z])(?=.*[A-Za-z])\S{16,4096}")
+_TOKEN_SHAPE = re.compile(r"(?![-+\d.]+x*$)\S{8,8192}")
 _MIN_RANDOM_LENGTH, _MIN_ENTROPY_BITS = 12, 3.0
 
 _ORDINARY = re.compile(
@@ -118,6 +119,17 @@ def session_token(value: object) -> str | None:
     """Return the token in a login's result, without a scheme such as `Bearer` or a line end."""
     words = value.split(maxsplit=2) if isinstance(value, str) else []
     return words[-1] if len(words) in (1, 2) and _SESSION_TOKEN.fullmatch(words[-1]) else None
+
+
+def is_token(value: str) -> bool:
+    """Return whether a text under a secret's name is worth masking wherever it occurs.
+
+    Words, as in `token_type: bearer`, would mask ordinary data. A number may be a fencing token,
+    and one with padding is the value of a load: checkers compute with both.
+    """
+    if not _TOKEN_SHAPE.fullmatch(value) or _ORDINARY.fullmatch(value):
+        return False
+    return bool(_SESSION_TOKEN.fullmatch(value)) or not _is_words(value)
 
 
 def credentials_in(text: str) -> set[str]:

@@ -15,6 +15,7 @@ from planc_host import project_environment
 from planc_runtime.backend_support.launch import command_coverage
 from planc_runtime.backend_support.seat import require_host
 from planc_runtime.clients.errors import NoResponse, NotSent, Unsendable
+from planc_runtime.clients.issued_tokens import note_tokens_in
 from planc_runtime.clients.outcome import build_reply
 from planc_runtime.clients.spec import ClientSpec, Command, Endpoint, OperationSpec, Scope
 from planc_runtime.errors import CannotRun
@@ -68,6 +69,7 @@ class CommandTransport:
         outcome = Outcome.OK if succeeded else Outcome.UNKNOWN
         is_cut = len(fields["output"].encode(errors="replace")) >= MAX_OUTPUT
         returned = {**fields, "output": _CUT_OUTPUT, **scope} if is_cut else None
+        note_tokens_in(fields)
         reply = build_reply(operation, outcome, {**fields, **scope}, fields, returned)
         if reply.outcome is not Outcome.OK:
             reply.error_class = reply.error_class or ReplyClass.ERROR

@@ -14,7 +14,7 @@ from functools import partial
 from typing import Any, cast
 
 from planc_runtime.clients.errors import NoResponse, NotSent, Unsendable
-from planc_runtime.clients.http_body import fields_of, lossy_fields, scan_json
+from planc_runtime.clients.http_body import fields_of, lossy_fields, note_response_tokens, scan_json
 from planc_runtime.clients.http_cookies import NODES, CookieJar, site_name
 from planc_runtime.clients.http_encoder import RequestEncoder
 from planc_runtime.clients.http_parser import HttpResponse, ResponseParser, parse_simple_head
@@ -80,8 +80,8 @@ class HttpTransport:
         self._secure_hosts: set[str] = set()
         self._cached_request: tuple[OperationSpec, Scope, HttpRequest] | None = None
         """The most recent operation and arguments, with the request built from them."""
-        self._heads: dict[bytes, int] = {}
-        """The body length of each cached response head."""
+        self._heads: dict[str, dict[bytes, int]] = {}
+        """The body length of each cached response head, by operation."""
         self._pending_result: Any = None
         """The response or error of a request that the fast path has already sent."""
         self.sent = False
@@ -205,7 +205,7 @@ class HttpTransport:
         )
         fast_returns = operation.fast_returns or returns
         conditions = operation.conditions
-        heads, scan = self._heads, scan_json
+        heads, scan = self._heads.setdefault(operation.name, {}), scan_json
         is_data = operation.verb in READING_VERBS
         begin = 0
         """Body offset of the previous response, which the next response usually shares."""
@@ -213,14 +213,14 @@ class HttpTransport:
         def of_nothing(data: bytes, args: Arguments) -> None:
             nonlocal begin
             if (length := heads.get(data[:begin])) is None:
-                begin, length = self._cache_head(data)
+                begin, length = self._cache_head(data, heads)
             if len(data) != begin + length:
                 raise SlowPathRequired
 
         def of_json(data: bytes, args: Arguments) -> Any:
             nonlocal begin
             if (length := heads.get(data[:begin])) is None:
-                begin, length = self._cache_head(data)
+                begin, length = self._cache_head(data, heads)
             text = data[begin:].decode()
             value, end = scan(text, 0)
             if end != len(text) or len(data) != begin + length:
@@ -245,10 +245,11 @@ class HttpTransport:
             return of_any
         return of_nothing if returns is None else of_json
 
-    def _cache_head(self, data: bytes) -> tuple[int, int]:
+    def _cache_head(self, data: bytes, heads: dict[bytes, int]) -> tuple[int, int]:
         """Return the offset and length of a response's body. Raises SlowPathRequired.
 
-        The head is cached if it is successful, has a length and keeps the connection open.
+        The head is cached if it is successful, has a length and keeps the connection open. That of
+        a response with a token is not, because the next one with that head has another token.
         """
         begin = data.find(b"\r\n\r\n") + 4
         head = parse_simple_head(data[:begin]) if begin > 3 else None
@@ -263,9 +264,10 @@ class HttpTransport:
         unconfirmed = head.status == ACCEPTED and not self._declares_202
         if unconfirmed or outcome_of_status(self._spec, head.status) is not Outcome.OK:
             raise SlowPathRequired
-        if len(self._heads) >= _MAX_CACHED_HEADS:
-            self._heads.clear()
-        self._heads[data[:begin]] = head.length
+        if len(heads) >= _MAX_CACHED_HEADS:
+            heads.clear()
+        if not note_response_tokens(head.headers, data[begin:]):
+            heads[data[:begin]] = head.length
         return begin, head.length
 
     def interpret(

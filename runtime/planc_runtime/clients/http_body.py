@@ -11,9 +11,11 @@ from functools import lru_cache
 from typing import Any
 
 from planc_runtime.clients.http_parser import CutResponse, HttpResponse
+from planc_runtime.clients.issued_tokens import tokens_in, tokens_in_headers
 from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.plan.scope import BodyTruncated
 from planc_runtime.plan.undecodable_body import CUT_BY_FAULT, Undecodable
+from planc_runtime.results.known_secrets import SECRETS
 
 MAX_DECODED = 64 << 20
 """The largest size in bytes to which a compressed body may expand."""
@@ -40,6 +42,8 @@ def fields_of(response: HttpResponse, used_names: frozenset[str] | None = None) 
     `json` is None for a body that is not JSON. Both `text` and `json` are `Undecodable` if the
     content is unknown. If `used_names` is given, only those fields are computed.
     """
+    content = content_of(response)
+    note_response_tokens(response.headers, content)
     fields: dict[str, Any] = {"status": response.status, "code": response.status}
     if used_names is None or "headers" in used_names:
         headers = fields["headers"] = Headers(response.headers)
@@ -48,7 +52,6 @@ def fields_of(response: HttpResponse, used_names: frozenset[str] | None = None) 
     wanted = _BODY_FIELDS if used_names is None else _BODY_FIELDS & used_names
     if not wanted:
         return fields
-    content = content_of(response)
     if isinstance(content, Undecodable):
         fields |= dict.fromkeys(sorted(wanted), content)
         return fields | _whole_json(response) if "json" in wanted else fields
@@ -60,6 +63,13 @@ def fields_of(response: HttpResponse, used_names: frozenset[str] | None = None) 
         except (ValueError, RecursionError):
             fields["json"] = None
     return fields
+
+
+def note_response_tokens(headers: Mapping[str, str], content: bytes | Undecodable) -> bool:
+    """Have the tokens in the headers and the body masked, and return whether there are any."""
+    tokens = [*tokens_in_headers(headers), *tokens_in(content)]
+    SECRETS.add(tokens)
+    return bool(tokens)
 
 
 def _whole_json(response: HttpResponse) -> dict[str, Any]:

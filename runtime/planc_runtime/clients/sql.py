@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 from planc_runtime.clients.credentials import of_driver, passwords_of
 from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.exchange_text import request_text
+from planc_runtime.clients.issued_tokens import note_tokens_in
 from planc_runtime.clients.outcome import build_reply, class_of_unreadable
 from planc_runtime.clients.python import PythonTransport
 from planc_runtime.clients.spec import (
@@ -267,6 +268,7 @@ class SqlTransport:
                 # `rows.item` is then an empty list instead of an error.
                 named = Records()
             seen = {"rows": named, "changed": changed}
+        note_tokens_in(seen)
         return build_reply(job.operation, Outcome.OK, {**seen, **job.names}, seen)
 
     def _require(self, result: Any, statement: Statement | None = None) -> None:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any, Protocol, runtime_checkable
 
+from planc_runtime.clients.issued_tokens import note_tokens_in
 from planc_runtime.clients.outcome import build_reply
 from planc_runtime.clients.spec import Endpoint, OperationSpec, Scope
 from planc_runtime.interfaces.client import Reply
@@ -60,4 +61,5 @@ async def first_message(stream: MessageStream, operation: OperationSpec, scope: 
         fields = await stream.receive()
         if is_wanted(operation, fields, names := {**fields, **scope}):
             fields.pop(POSITION, None)
+            note_tokens_in(fields)
             return build_reply(operation, Outcome.OK, names, fields)

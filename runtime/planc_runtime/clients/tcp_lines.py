@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from planc_runtime.clients.errors import NoResponse, NotSent, Unsendable
+from planc_runtime.clients.issued_tokens import note_tokens_in
 from planc_runtime.clients.outcome import build_reply
 from planc_runtime.clients.spec import ClientSpec, Endpoint, Line, OperationSpec, Scope
 from planc_runtime.clients.tls.errors import HandshakeFailed, is_handshake_alert, reason_of
@@ -40,6 +41,7 @@ class LineTransport:
                 raise HandshakeFailed(reason_of(error, endpoint.tls)) from error
             raise NoResponse(str(error)) from error
         fields = {"reply": reply}
+        note_tokens_in(fields)
         return build_reply(operation, Outcome.OK, {**fields, **scope}, fields)
 
     async def drop(self, endpoint: Endpoint) -> None:

@@ -34,6 +34,7 @@ from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.summary.early_endings import is_scenario_error, record_error
 from planc_runtime.engine.summary.idle_clusters import describe_idle_clusters
 from planc_runtime.engine.summary.outcome import ScenarioOutcome
+from planc_runtime.engine.summary.recorded_tokens import recorded_tokens
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
 from planc_runtime.engine.verdicts.hand_back_check import check_hand_back
@@ -55,6 +56,7 @@ from planc_runtime.faults.uninterruptible import GRACE, POD_GRACE, PROTECTION, P
 from planc_runtime.history.session_links import write_links
 from planc_runtime.interfaces.targets import ManagesPods
 from planc_runtime.plan.scenario import bound
+from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED, JUDGED, Ending
@@ -276,6 +278,8 @@ class Lifecycle:
 
     def _store(self) -> None:
         """Write the history and the monitors' data. The event log is written continuously."""
+        operations = self.oplog.with_clients(self.outcome.phases.workloads)
+        SECRETS.add(recorded_tokens(operations, self.outcome.clients))
         self.outcome.fill_in()
         summary, verdict_only = self.recorder.summary, self.config.options.verdict_only
         if verdict_only and summary.verdict is ScenarioVerdict.PASSED:

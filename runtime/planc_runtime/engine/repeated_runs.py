@@ -9,7 +9,6 @@ from typing import Any
 
 from planc_runtime.engine.scenario_config import Refusal, RefusedLoad, ScenarioConfig
 from planc_runtime.engine.scenario_folder import (
-    alias_of,
     exchange,
     reset_folder,
     set_aside,
@@ -70,8 +69,7 @@ class RepeatedRuns:
 
     def with_fresh_keys(self, declared: FinishedRun, config: ScenarioConfig) -> FinishedRun:
         """Repeat a declared run that has found the data of the stress run."""
-        alias = alias_of(config.folder, config.options)
-        set_aside(config.folder, _DISCARDED, alias, keeping=Run.STRESS)
+        set_aside(config.folder, _DISCARDED, keeping=Run.STRESS)
         again = self._run(replace(config, fresh_keys=True))
         _supersede(declared.summary, again.summary, _LEFTOVERS)
         return again
@@ -83,15 +81,15 @@ class RepeatedRuns:
         Otherwise, a race would have to happen twice to be found.
         """
         config = replace(self.config, run=Run.STRESS, fresh_keys=fresh_keys)
-        folder, alias = config.folder, alias_of(config.folder, config.options)
+        folder = config.folder
         for _ in range(_PATIENT_RUNS):
-            set_aside(folder, _EARLIER, alias)
+            set_aside(folder, _EARLIER)
             again = self._run(config)
             binding = again.binding_verdict(overloaded=again.notes.turned_away > 0)
             decides = again.has_verdict and (
                 binding is ScenarioVerdict.FAILED or first.notes.deferred <= again.notes.awaited
             )
-            exchange(folder, _EARLIER, alias, replacing=Run.STRESS if decides else None)
+            exchange(folder, _EARLIER, replacing=Run.STRESS if decides else None)
             if decides:
                 _supersede(first.summary, again.summary, _AWAITED)
                 again.notes.remarks.insert(0, _AWAITED)
@@ -131,11 +129,11 @@ class RepeatedRuns:
         folder, options = self.config.folder, self.config.options
         quiet = replace(options, progress=None, debug=False, stop_at=None, coverage=False)
         self.config.show_phase(Phase.CHECK, "a comparison run without faults")
-        set_aside(folder, _EARLIER, alias_of(folder, options))
+        set_aside(folder, _EARLIER)
         try:
             return self._run(replace(self.config, options=quiet, comparison_of=tuple(loads)))
         finally:
-            exchange(folder, _EARLIER, alias_of(folder, options), replacing=None)
+            exchange(folder, _EARLIER, replacing=None)
 
     def _run(self, config: ScenarioConfig) -> FinishedRun:
         return run_once(config, self.parameters, self.new_summary())

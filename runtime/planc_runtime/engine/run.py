@@ -13,7 +13,6 @@ from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import (
-    alias_of,
     bring_forward,
     reset_folder,
     scenario_folder,
@@ -69,7 +68,9 @@ def _run_and_join(
 ) -> tuple[ScenarioSummary, Path]:
     new_summary = partial(initial_summary, declaration, parameters, options, test)
     summary, folder = new_summary(), scenario_folder(declaration.plan.key, test, options)
-    config = ScenarioConfig(declaration, options, summary.seed, folder, fallback=fallback)
+    config = ScenarioConfig(
+        declaration, options, summary.seed, folder, output=folder, fallback=fallback
+    )
     summary, runs = _joined(config, parameters, new_summary)
     needs_closer_look = any(each.notes.needs_closer_look for each in runs)
     if needs_closer_look and _is_unsettled(summary, Doubt.UNAWAITED_JOBS):
@@ -123,7 +124,7 @@ def _joined(
         return first.summary, [first]
     from planc_runtime.engine.summary.joint_summary import join
 
-    set_aside(folder, Run.STRESS, alias_of(folder, options))
+    set_aside(folder, Run.STRESS)
     config = first.with_failures(config)
     second = run_once(config, parameters, new_summary())
     has_leftovers = second.notes.began_with_data and not first.notes.began_with_data

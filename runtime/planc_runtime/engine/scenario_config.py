@@ -81,7 +81,9 @@ class ScenarioConfig:
     options: Options
     seed: int
     folder: Path
-    """The scenario's output folder."""
+    """The scenario's output folder. In the components of a run, it is that run's private folder."""
+    output: Path = field(kw_only=True)
+    """The folder in the reports that gets the files of each run, once they are masked."""
     added: Counter[Added] = field(default_factory=Counter, kw_only=True, compare=False)
     """The requests that planc has added in this run. Whatever sends one counts it here."""
     errors: ErrorSamples = field(default_factory=ErrorSamples, kw_only=True, compare=False)
@@ -175,6 +177,10 @@ class ScenarioConfig:
         if (listener := self.options.progress) is not None:
             run = self.run if self.run is Run.STRESS else ""
             listener({"kind": "phase", "phase": phase, "text": text, "run": run})
+
+    def show_folder(self) -> None:
+        if (listener := self.options.progress) is not None and self.shows_slow_waits:
+            listener({"kind": "folder", "path": str(self.folder)})
 
     def show_end(self, use: TimeUse | None) -> None:
         if (listener := self.options.progress) is not None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
 import os
 import shutil
 from collections.abc import Iterator
@@ -10,6 +9,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from planc_host.output_folders import file_name
+from planc_host.private_folders import SCRATCH_VARIABLE, parent_of_private_folders
 from planc_host.system_calls.paths import IGNORES_LETTER_CASE
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.errors import CannotRun
@@ -40,10 +40,10 @@ def writing(path: Path) -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        raise CannotRun(
-            f"cannot write {path}: {error.strerror or error}",
-            help="write the reports elsewhere: --reports DIR",
-        ) from None
+        help = "write the reports elsewhere: --reports DIR"
+        if path.is_relative_to(parent := parent_of_private_folders()):
+            path, help = parent, f"set {SCRATCH_VARIABLE} to another folder for running scenarios"
+        raise CannotRun(f"cannot write {path}: {error.strerror or error}", help=help) from None
 
 
 def reset_folder(folder: Path) -> None:
@@ -55,10 +55,9 @@ def reset_folder(folder: Path) -> None:
         (folder / "logs").mkdir(parents=True)
 
 
-def set_aside(folder: Path, name: str, alias: Path, keeping: str = "") -> None:
-    """Move the files of a run into a subfolder. Both runs use the same paths while they run."""
+def set_aside(folder: Path, name: str, keeping: str = "") -> None:
+    """Move the files of a run into a subfolder."""
     with writing(folder):
-        alias.unlink(missing_ok=True)
         _move_files(folder, folder / name, keeping)
         (folder / "logs").mkdir()
 
@@ -71,13 +70,12 @@ def bring_forward(folder: Path, name: str, other: str) -> None:
         (folder / name).rmdir()
 
 
-def exchange(folder: Path, kept: str, alias: Path, *, replacing: str | None) -> None:
+def exchange(folder: Path, kept: str, *, replacing: str | None) -> None:
     """Bring back the files that were set aside as `kept`, in place of those of the latest run.
 
     The latest run is deleted, unless it is `replacing` a subfolder of those files.
     """
     with writing(folder):
-        alias.unlink(missing_ok=True)
         if replacing is not None:
             shutil.rmtree(folder / kept / replacing)
         latest = folder / kept / (replacing or kept)
@@ -120,18 +118,8 @@ def copy_plan(plan: Plan, folder: Path) -> None:
         shutil.copyfile(project_root(module, plan.source) / plan.source, folder / "source.plan")
 
 
-def alias_of(folder: Path, options: Options) -> Path:
-    """Return a short alias for the nodes' data directory.
-
-    Servers create Unix sockets in their directory, and a socket path is limited to 107 bytes.
-    """
-    digest = hashlib.sha256(str(folder).encode("utf-8", "surrogatepass")).hexdigest()[:8]
-    return options.reports.absolute() / ".data" / digest
-
-
-def remove_data(folder: Path, alias: Path) -> None:
+def remove_data(folder: Path) -> None:
     """Remove the nodes' data of a scenario that passed, ignoring errors."""
-    alias.unlink(missing_ok=True)
     _unlink_many_files(folder / "data")
     shutil.rmtree(folder / "data", ignore_errors=True)
 

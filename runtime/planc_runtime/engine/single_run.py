@@ -15,15 +15,17 @@ from typing import TYPE_CHECKING, Any
 from planc_host import optional_parts
 from planc_host.kept_secrets import export_kept_secrets
 from planc_host.platform_support import with_backend
+from planc_host.private_folders import parent_of_private_folders
+from planc_host.system_calls.processes import user_id
 from planc_host.system_calls.resources import allow_many_descriptors
 from planc_runtime.backend_support.seat import Seat
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_samples import ErrorSamples
+from planc_runtime.clients.issued_tokens import tokens_in_log
 from planc_runtime.engine.loads.broken_loads import refuse_broken_load, remember_broken_load
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import (
-    alias_of,
     copy_plan,
     exposing_files_folder,
     remove_data,
@@ -36,8 +38,10 @@ from planc_runtime.engine.state.known_mistakes import refuse_known_mistake, reme
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.stopwatch import Stopwatch
 from planc_runtime.engine.summary.early_endings import Excluded, is_scenario_error, record_error
+from planc_runtime.engine.summary.initial_summary import write_masked
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.engine.wiring import assemble
+from planc_runtime.engine.work_folder import WorkFolder, work_folder
 from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.interfaces.backend import (
@@ -51,7 +55,6 @@ from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.sealing import seal
-from planc_runtime.results.session_ledger import LEDGER, Entry
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary import run_budget
 from planc_vocabulary.hunt_faults import HUNT_ADVISORY
@@ -67,17 +70,23 @@ def run_once(
     config: ScenarioConfig, parameters: Mapping[str, Any], summary: ScenarioSummary
 ) -> FinishedRun:
     """Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc."""
-    declaration, options, folder, notes = (
-        config.declaration,
-        config.options,
-        config.folder,
-        RunNotes(),
-    )
-    alias = alias_of(folder, options)
-    with writing(folder):
-        summary.write(folder)
-        copy_plan(declaration.plan, folder)
-    LEDGER.write(Entry.OPENED, [folder.absolute()])
+    plan, clusters = config.declaration.plan, config.declaration.clusters
+    with writing(config.output):
+        write_masked(summary, config.output)
+        copy_plan(plan, config.output)
+    has_other_user = any(each.service.user for cluster in clusters for each in cluster.members)
+    with work_folder(config.output, is_passable=has_other_user and user_id() == 0) as work:
+        copy_plan(plan, work.path)
+        return _run_in(work, replace(config, folder=work.path), parameters, summary)
+
+
+def _run_in(
+    work: WorkFolder,
+    config: ScenarioConfig,
+    parameters: Mapping[str, Any],
+    summary: ScenarioSummary,
+) -> FinishedRun:
+    declaration, options, folder, notes = config.declaration, config.options, work.path, RunNotes()
     coverage = _coverage_of(declaration, options, folder)
     began, stopwatch, is_real = time.perf_counter(), Stopwatch(), False
     try:
@@ -91,6 +100,7 @@ def run_once(
         backend = find_backend(options.backend)
         ProjectRoot.current = config.root
         _collect_secrets(config)
+        config.show_folder()
         Seat.current = None if options.seat is None else Seat(options.seat)
         services = [each.service for cluster in declaration.clusters for each in cluster.members]
         config.show_phase(Phase.BUILD)
@@ -106,7 +116,7 @@ def run_once(
         fault_kinds |= options.prepared_faults
         if Feature.OVERLAPS in declaration.facts.features:
             fault_kinds |= _kinds_for_overlaps(options.backend)
-        settings = Settings(summary.seed, folder, options.coverage, fault_kinds, alias)
+        settings = Settings(summary.seed, folder, options.coverage, fault_kinds, work.alias)
         settings = replace(settings, budget=_budget(), allow_hosts=options.allow_hosts)
         settings = replace(settings, may_adopt=_may_adopt(declaration))
         if uses_compose(declaration.clusters):
@@ -133,21 +143,22 @@ def run_once(
             summary.write(folder)
         # Only the logs of a further stack are kept, so its data need not be searched for secrets.
         if summary.verdict is ScenarioVerdict.PASSED or options.stack > 1:
-            remove_data(folder, alias)
+            remove_data(folder)
+        for log in filter(Path.is_file, (*folder.glob("logs/*"), *folder.glob("*.log"))):
+            SECRETS.add(tokens_in_log(log))
         was_masked = seal(folder, redactor := SECRETS.redactor())
-        LEDGER.write(Entry.SEALED, [folder.absolute()])
         if coverage is not None:
             # The record has no secrets, and a redacted path would no longer name its file.
             with writing(folder):
                 coverage.store()
+        has_changed = work.rewrite_paths() or was_masked
+        work.publish()
     remember_broken_load(config, parameters, summary, notes)
     remember_openings(config, parameters, summary, notes)
     config.show_end(summary.time_use)
-    if not redactor:
-        return FinishedRun(summary, notes)
     # The joint summary quotes these errors, and is written after the folder has been redacted.
     notes.errors = Counter(redactor.data(list(notes.errors.elements())))
-    return FinishedRun(ScenarioSummary.read(folder) if was_masked else summary, notes)
+    return FinishedRun(ScenarioSummary.read(work.output) if has_changed else summary, notes)
 
 
 def _watching_old_outputs(config: ScenarioConfig) -> AbstractContextManager[None]:
@@ -162,7 +173,7 @@ def _watching_old_outputs(config: ScenarioConfig) -> AbstractContextManager[None
 
 def _collect_secrets(config: ScenarioConfig) -> None:
     export_kept_secrets(config.root)
-    public = [str(config.folder.absolute())]
+    public = [str(config.output.absolute()), str(parent_of_private_folders())]
     with suppress(OSError):
         public.append((config.root / config.declaration.plan.source).read_text("utf-8", "replace"))
     SECRETS.begin_scenario(public)

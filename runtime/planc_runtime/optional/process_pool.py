@@ -25,6 +25,7 @@ from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.history import History
 from planc_runtime.optional.linux.forked_process import Channel, forked
+from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.workloads.fault_state import FaultReader, FaultState
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.unique_counter import UniqueCounter
@@ -43,6 +44,7 @@ class _ShareResult:
     overloaded: list[tuple[float, float]]
     added: Counter[Added]
     errors: ErrorSamples
+    secrets: set[str]
     load: LoadStats | None = None
     error: tuple[type[PlancError], dict[str, Any]] | None = None
     """The type and attributes of an error, because not every exception survives pickling."""
@@ -169,6 +171,7 @@ async def _receive(
         return None
     oplog.unmerged.append(result.columns)
     overload.spans += result.overloaded
+    SECRETS.add(result.secrets)
     share.members[0].client.added.update(result.added)
     if (errors := share.members[0].client.errors) is not None:
         errors.merge(result.errors)
@@ -192,7 +195,13 @@ async def _work(share: LoadShare, seconds: float | None, channel: Channel) -> No
     added.clear()  # The parent has the counts from before the fork.
     errors.clear()
     result = _ShareResult(
-        history.columns, share.values, share.processes, overload.spans, added, errors
+        history.columns,
+        share.values,
+        share.processes,
+        overload.spans,
+        added,
+        errors,
+        SECRETS.of_scenario,
     )
     leaders: set[str] = set()
     replicas: set[str] = set()

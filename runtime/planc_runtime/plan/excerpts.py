@@ -52,7 +52,7 @@ def _without_credentials(text: str, is_request: bool) -> str:
             return match[0]
         is_operation = name.endswith(": ") and _OPERATION.fullmatch(value)
         if value.strip("*") and is_credential(name, value) and not is_operation:
-            SECRETS.add_quoted(value)
+            SECRETS.add([value])
         return f"{name}***"
 
     return CREDENTIAL_IN_TEXT.sub(masked, text)

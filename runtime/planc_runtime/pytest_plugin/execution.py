@@ -18,6 +18,7 @@ import pytest
 from _pytest.skipping import xfailed_key
 
 from planc_host.startup_tuning import resume_collections, session_variables
+from planc_host.text_sanitizer import sanitize
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc
 from planc_runtime.pytest_plugin.report_folders import plan_of, settings_of
@@ -107,13 +108,14 @@ def write_initial_summary(
     item: pytest.Function, declaration: ScenarioDeclaration, options: Options
 ) -> None:
     from planc_runtime.engine.scenario_folder import copy_plan, reset_folder
-    from planc_runtime.engine.summary.initial_summary import initial_summary
+    from planc_runtime.engine.summary.initial_summary import initial_summary, write_masked
 
     test, folder = _test(item), folder_of(item, options)
     item.stash[_FOLDER] = str(folder)
     reset_folder(folder)
-    initial_summary(declaration, _parameters(item, declaration), options, test).write(folder)
-    secret_redactor().folder(folder)
+    write_masked(
+        initial_summary(declaration, _parameters(item, declaration), options, test), folder
+    )
     copy_plan(declaration.plan, folder)
 
 
@@ -145,9 +147,9 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> object:
         declaration = declaration.with_fixtures(pyfuncitem.funcargs)
         summary = run_item(pyfuncitem, declaration, options_of(pyfuncitem, declaration))
     if summary.verdict is ScenarioVerdict.SKIPPED:
-        pytest.skip(summary.because)
+        pytest.skip(sanitize(summary.because))
     if summary.verdict is ScenarioVerdict.XFAILED:
-        pytest.xfail(known_bugs_of(summary.expectations))
+        pytest.xfail(sanitize(known_bugs_of(summary.expectations)))
     if summary.verdict is not ScenarioVerdict.PASSED:
         raise ScenarioFailed(summary)
     return True
@@ -169,7 +171,7 @@ def run_item(
             summary = item.stash[_SUMMARY] = _run_in_turn(item, declaration, options)
     except PlancError as error:
         text = "\n".join(filter(None, (error.message, error.help)))
-        raise pytest.fail.Exception(text, pytrace=False) from None
+        raise pytest.fail.Exception(sanitize(text), pytrace=False) from None
     return summary
 
 
@@ -373,7 +375,8 @@ def pytest_runtest_makereport(
             # The debugger already stopped at the failure. pytest's would stop after the teardown.
             call.excinfo = None
     elif report.skipped and summary is not None and reason is None:
-        report.longrepr = (str(item.path), item.location[1] or 0, f"Skipped: {summary.because}")
+        text = sanitize(f"Skipped: {summary.because}")
+        report.longrepr = (str(item.path), item.location[1] or 0, text)
     _redact(report)
     return report
 

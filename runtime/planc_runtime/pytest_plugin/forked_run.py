@@ -30,7 +30,6 @@ from planc_runtime.pytest_plugin.execution import (
     write_initial_summary,
 )
 from planc_runtime.pytest_plugin.session import Session
-from planc_runtime.results.sealing import seal
 from planc_runtime.results.summary import ScenarioSummary
 
 
@@ -120,7 +119,6 @@ class ForkedRun:
         with suppress(ValueError):
             self._ending_file.seek(0)
             return Ending(*json.load(self._ending_file))
-        seal(self._folder, secret_redactor())
         cause = "exit status" if exited.si_code == os.CLD_EXITED else "signal"
         return Ending(error=f"its process died with {cause} {exited.si_status}")
 

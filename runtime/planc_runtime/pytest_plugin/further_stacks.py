@@ -16,7 +16,6 @@ from tempfile import TemporaryDirectory
 import pytest
 
 from planc_runtime.engine.options import Options
-from planc_runtime.engine.scenario_folder import alias_of, remove_data
 from planc_runtime.engine.stack_pool import StackEnd, StackPool, required_stacks
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.pytest_plugin.execution import folder_of
@@ -112,7 +111,6 @@ class FurtherStacks:
             folder = folder_of(self._item, options)
             with suppress(OSError):
                 shutil.move(folder / "logs", folder_of(self._item) / f"stack-{options.stack}")
-            remove_data(folder, alias_of(folder, options))
             shutil.rmtree(folder, ignore_errors=True)
             with suppress(OSError):
                 folder.parent.rmdir()

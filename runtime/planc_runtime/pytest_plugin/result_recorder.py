@@ -157,11 +157,6 @@ class ResultRecorder:
         summary.earlier_attempts = entry.earlier_attempts
         if summary.verdict is ScenarioVerdict.SKIPPED:
             self.backend_skips[summary.because] += 1
-        if entry.reports.keys() - _PHASES:
-            from planc_runtime.results.known_secrets import SECRETS
-            from planc_runtime.results.sealing import seal
-
-            seal(entry.folder, SECRETS.redactor())  # The engine died before it could.
         for report in entry.reports.values():
             _apply(summary, report, is_unexpected_pass=entry.is_unexpected_pass)
         summary.known_bug = summary.known_bug or known_bugs_of(summary.expectations)

@@ -45,9 +45,10 @@ class Departure(NamedTuple):
 
 
 class RunRecord:
-    def __init__(self, folder: Path, alias: Path) -> None:
-        self._folder, self._alias = folder, alias
-        self._kept = alias.with_name(f"{alias.name}-discarded")
+    def __init__(self, folder: Path) -> None:
+        self._folder = folder
+        # The reports would take a folder among the scenarios for another scenario.
+        self._kept = folder.parent.with_name(f".discarded-{folder.name}")
         self._discarded: list[DiscardedRun] = []
 
     @property
@@ -108,7 +109,6 @@ class RunRecord:
         )
         self.remark(f"this run does not count, because {reason}")
         with suppress(OSError):
-            self._alias.unlink(missing_ok=True)
             if not self._discarded:
                 shutil.rmtree(self._kept, ignore_errors=True)
             self._kept.mkdir(parents=True, exist_ok=True)
@@ -150,7 +150,6 @@ class RunRecord:
     def remove(self) -> None:
         """Remove all runs, so that the scenario counts as not run."""
         self._discarded = []
-        self._alias.unlink(missing_ok=True)
         for folder in (self._folder, self._kept):
             shutil.rmtree(folder, ignore_errors=True)
 

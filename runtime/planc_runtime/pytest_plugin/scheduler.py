@@ -42,7 +42,6 @@ from planc_host.temporary_folders import parent_of_tmpdirs, run_tmpdir
 from planc_runtime.backends.catalog import BUILT_IN, traits_of
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE
-from planc_runtime.engine.scenario_folder import alias_of
 from planc_runtime.engine.stack_pool import required_stacks, stacks_to_fill_host
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.errors import CannotRun
@@ -236,7 +235,7 @@ class Scheduler:
         for each in self._running:
             each.neighbours.append(run)
         self._running.append(run)
-        self._records.setdefault(item, RunRecord(folder, alias_of(folder, options)))
+        self._records.setdefault(item, RunRecord(folder))
         return True
 
     def _start_further_stack(self) -> bool:

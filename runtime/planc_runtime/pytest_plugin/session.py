@@ -15,6 +15,7 @@ from typing import IO, TYPE_CHECKING, Any
 import pytest
 
 from planc_host.system_calls.descriptors import descriptor_of_parent
+from planc_host.text_sanitizer import sanitize
 from planc_runtime import parent_watchdog
 from planc_runtime.errors import PlancError
 from planc_runtime.pytest_plugin.duplicates import remove_duplicates
@@ -334,9 +335,13 @@ class Session:
         option = self._config.option
         if not tests or option.collectonly or getattr(option, "setuponly", False):
             return
+        from planc_host.private_folders import remove_abandoned_folders
         from planc_runtime.pytest_plugin.result_recorder import ResultRecorder
         from planc_runtime.results.manifest import begin_run, continue_run
 
+        remove_abandoned_folders()
+        # A fork or a worker may be killed during this session.
+        self._config.add_cleanup(remove_abandoned_folders)
         request = self._request
         if not is_started_by_planc(self._config):
             from planc_runtime.pytest_plugin.last_verdict import LastVerdict
@@ -550,14 +555,14 @@ class Session:
             title = f"planc: scenarios that their backend did not run: {skips.total()}"
             terminalreporter.write_sep("=", title, yellow=True, bold=True)
             for reason, count in skips.most_common(_SHOWN_SKIPS):
-                terminalreporter.write_line(f"[{count}] {reason}", yellow=True)
+                terminalreporter.write_line(sanitize(f"[{count}] {reason}"), yellow=True)
         if self._correction:
             terminalreporter.write_line(f"planc: {self._correction}", red=True)
         if self._recorder:
             for remark in (*self._recorder.notices, *self._flaky):
-                terminalreporter.write_line(f"planc: {remark}", yellow=True)
+                terminalreporter.write_line(sanitize(f"planc: {remark}"), yellow=True)
         for index in self._indexes:
-            terminalreporter.write_line(f"planc report: {index}")
+            terminalreporter.write_line(sanitize(f"planc report: {index}"))
 
     @contextmanager
     def _exit_on_error(self) -> Iterator[None]:
@@ -565,7 +570,7 @@ class Session:
             yield
         except PlancError as error:
             self._emit(progress_messages.SessionError(error.message, error.help))
-            pytest.exit(f"{error.message}\n{error.help}".strip(), returncode=2)
+            pytest.exit(sanitize(f"{error.message}\n{error.help}".strip()), returncode=2)
 
     def _emit(self, message: progress_messages.ProgressLine) -> None:
         self.write_line(progress_messages.encode(message))

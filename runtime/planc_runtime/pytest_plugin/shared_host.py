@@ -21,7 +21,7 @@ from planc_runtime.backend_support.seat import Cause, Seat
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
-from planc_runtime.engine.scenario_folder import alias_of, scenario_folder
+from planc_runtime.engine.scenario_folder import scenario_folder
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.pytest_plugin.exclusive_lock import host_lock
 from planc_runtime.pytest_plugin.run_records import Departure, RunRecord
@@ -70,7 +70,7 @@ class _GuardedRun:
         self._options, self._test, self._shared = options, test, shared
         self._plan = declaration.plan.source
         self.folder = scenario_folder(declaration.plan.key, test, options)
-        self._record = RunRecord(self.folder, alias_of(self.folder, options))
+        self._record = RunRecord(self.folder)
         self._points = options.points.read_bytes() if options.points else None
         self._eviction: str | None = None
         """A need for the host that the repetition must have too."""

@@ -28,12 +28,12 @@ from _pytest.warnings import catch_warnings_for_item
 import planc_runtime.engine.run
 import planc_runtime.pytest_plugin.project_patches  # noqa: F401  (once, and not in each lane)
 from planc_host.host_load import HostLoad
+from planc_host.private_folders import private_paths
 from planc_host.startup_tuning import resume_collections
 from planc_host.system_calls.processes import STOP_SIGNALS
 from planc_runtime.backends.sim.code_cache import CODE_CACHE
 from planc_runtime.backends.sim.host_guard import HostGuard, sees_all_loaded_code
 from planc_runtime.backends.sim.stdlib_patching import install
-from planc_runtime.engine.scenario_folder import alias_of
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_runtime.pytest_plugin.execution import (
     RESULT_AHEAD,
@@ -221,7 +221,7 @@ def _run(item: pytest.Function, guard: HostGuard, output: IO[str]) -> str | None
     if declaration.stated_facts is None or Feature.PYTHON in declaration.stated_facts.features:
         return None
     options, folder = options_of(item, declaration), folder_of(item)
-    guard.confine_to((folder, alias_of(folder, options)))
+    guard.confine_to((folder, *private_paths(folder)))
     # pytest's filters decide which warnings of a node are errors, and which reach its log.
     with catch_warnings_for_item(item.config, item.ihook, "runtest", item):
         ending = run_capturing(item, replace(options, seat=_NO_SEAT), output)
@@ -229,9 +229,7 @@ def _run(item: pytest.Function, guard: HostGuard, output: IO[str]) -> str | None
 
 
 def _discard(item: pytest.Function) -> None:
-    folder = folder_of(item)
-    alias_of(folder, options_of(item, imported_declaration(item))).unlink(missing_ok=True)
-    shutil.rmtree(folder, ignore_errors=True)
+    shutil.rmtree(folder_of(item), ignore_errors=True)
 
 
 def _is_plain_simulation(item: pytest.Function) -> bool:

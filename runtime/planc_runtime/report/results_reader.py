@@ -71,14 +71,11 @@ def read_scenario(key: str, folder: Path) -> ScenarioSummary:
 
 def record_interruption(reports: Path, cause: str) -> None:
     """Store the cause in the summaries of the last run's unfinished scenarios."""
-    from planc_runtime.results.sealing import make_portable
-
     for each in read_run(reports).scenarios:
         if each.summary.verdict is ScenarioVerdict.INTERRUPTED:
             each.summary.because = cause + _progress_of(each.folder)
             with suppress(OSError):
                 each.summary.write(each.folder)
-            make_portable(each.folder)
 
 
 def _progress_of(folder: Path) -> str:

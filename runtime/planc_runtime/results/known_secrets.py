@@ -5,50 +5,45 @@ from __future__ import annotations
 import os
 from collections import deque
 from collections.abc import Iterable, Mapping
-from functools import lru_cache
 from typing import Any
 
 from planc_host import secret_variables
 from planc_runtime.results.redaction import Redactor
-from planc_runtime.results.session_ledger import LEDGER, MAX_LOGINS, Entry
+from planc_runtime.results.session_ledger import LEDGER
+
+_MAX_LOGINS = 256
 
 
 class KnownSecrets:
     def __init__(self) -> None:
         self._public = ""
-        self._of_scenario: set[str] = set()
-        self._quoted: list[str] = []
-        self.logins: deque[str] = deque(maxlen=MAX_LOGINS)
+        self._redactor = Redactor()
+        self._unindexed: list[str] = []
+        """A load must not wait while its tokens are prepared for a search."""
+        self.of_scenario: set[str] = set()
+        self.logins: deque[str] = deque(maxlen=_MAX_LOGINS)
+        """The credentials of the latest logins, which may outlast their scenario."""
         self.variables: set[str] = set()
         """The variables that the plans of this process read."""
 
     def begin_scenario(self, public: Iterable[str]) -> None:
-        """Forget the files of the last scenario. A value in a `public` text is known anyway."""
-        self._public, self._of_scenario = "\n".join(public), set()
-        self._quoted = []
-        LEDGER.write(Entry.SECRET, self._of_environment())
+        """Forget the secrets of the last scenario. A value in a `public` text is known anyway."""
+        self._public, self.of_scenario = "\n".join(public), set()
+        self._redactor, self._unindexed = Redactor(), [*self.logins]
+        LEDGER.write(self._of_environment())
 
     def add(self, values: Iterable[str]) -> None:
-        """Add the secrets of a file that the scenario's programs can read."""
-        new = {each for each in values if each not in self._public} - self._of_scenario
-        self._of_scenario |= new
-        LEDGER.write(Entry.SECRET, new)
-
-    def add_quoted(self, value: str) -> None:
-        """Add a credential that an excerpt has masked, so that no other line shows it."""
-        if value in self._quoted or value in self._public:
-            return
-        if len(self._quoted) == MAX_LOGINS:
-            # Each value costs a search. Results quote the first errors and the last step.
-            del self._quoted[MAX_LOGINS // 2]
-        self._quoted.append(value)
-        LEDGER.write(Entry.LOGIN, [value])
+        """Add the secrets of a file, the tokens of a response, or what an excerpt has masked."""
+        if new := {e for e in values if e not in self.of_scenario and e not in self._public}:
+            self.of_scenario |= new
+            self._unindexed += new
+            LEDGER.write(new)
 
     def add_variable(self, name: str) -> None:
         """Add a variable that a plan reads. Its value may be set only later."""
         if name not in self.variables:
             self.variables.add(name)
-            LEDGER.write(Entry.SECRET, self._of_variable(name))
+            LEDGER.write(self._of_variable(name))
 
     def add_login(self, given: Any) -> None:
         """Add the strings in a login's token or cookies that look like credentials."""
@@ -57,12 +52,13 @@ class KnownSecrets:
                 self.add_login(each)
         elif (token := secret_variables.session_token(given)) and token not in self.logins:
             self.logins.append(token)
-            LEDGER.write(Entry.LOGIN, [token])
+            self.add([token])
 
     def redactor(self) -> Redactor:
         """Return a redactor for the secrets that are known by now. Do not add to it."""
-        of_requests = (*self.logins, *self._quoted)
-        return _redactor(frozenset((*self._of_scenario, *of_requests, *self._of_environment())))
+        new, self._unindexed = self._unindexed, []
+        self._redactor.add([*new, *self._of_environment()])
+        return self._redactor
 
     def _of_environment(self) -> set[str]:
         inherited = secret_variables.inherited_secrets(tuple(os.environ.items()))
@@ -73,5 +69,4 @@ class KnownSecrets:
         return secret_variables.secrets_read_by_plan(name, os.environ.get(name, ""))
 
 
-_redactor = lru_cache(maxsize=1)(Redactor)
 SECRETS = KnownSecrets()

@@ -99,6 +99,14 @@ class Notice:
 
 
 @dataclass(frozen=True, slots=True)
+class FolderOpened:
+    """A run of a scenario has got its private folder, in which its logs can be followed."""
+
+    id: str
+    path: str = ""
+
+
+@dataclass(frozen=True, slots=True)
 class CheckFailed:
     """A check of a running scenario has failed. Its `ScenarioResult` says whether that stands."""
 
@@ -239,6 +247,7 @@ ProgressLine = (
     | ScenarioStarted
     | ScenarioAdvanced
     | Notice
+    | FolderOpened
     | CheckFailed
     | ScenarioResult
     | ErrorInTest
@@ -252,6 +261,7 @@ _TYPES: dict[str, type[ProgressLine]] = {
     "begin": ScenarioStarted,
     "phase": ScenarioAdvanced,
     "image": Notice,
+    "folder": FolderOpened,
     "failing": CheckFailed,
     "end": ScenarioResult,
     "test-error": ErrorInTest,
@@ -268,6 +278,8 @@ def of_event(node_id: str, event: Mapping[str, Any]) -> ProgressLine | None:
     match event["kind"]:
         case "image":
             return Notice(node_id, event["text"], event["milestone"])
+        case "folder":
+            return FolderOpened(node_id, event["path"])
         case "failing":
             text, measured = _beginning(event["text"]), _beginning(event["measured"])
             return CheckFailed(node_id, event["line"], text, measured)

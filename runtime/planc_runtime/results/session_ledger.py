@@ -1,7 +1,7 @@
-"""The record from which the `planc` command cleans up after a session that was killed.
+"""The secrets of a session, with which the `planc` command masks that session's output.
 
-Only the session knows its secrets, and which scenario folders still show them. On Linux, the ledger
-is in the memory of the command, so nothing of it remains if both are killed.
+Only the session knows them, and it may be killed. On Linux, the ledger is in the memory of the
+command, so nothing of it remains if both are killed.
 """
 
 from __future__ import annotations
@@ -9,26 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable
 from contextlib import suppress
-from enum import StrEnum
 from io import FileIO
-from pathlib import Path
-from typing import NamedTuple
-
-MAX_LOGINS = 256
-"""The number of the latest credentials of logins that are masked. Each one costs a search."""
-
-
-class Entry(StrEnum):
-    SECRET = "secret"
-    LOGIN = "login"
-    OPENED = "opened"
-    SEALED = "sealed"
-
-
-class Leftovers(NamedTuple):
-    secrets: set[str]
-    folders: list[Path]
-    """The scenario folders that the session has not sealed."""
 
 
 class SessionLedger:
@@ -41,26 +22,19 @@ class SessionLedger:
             with suppress(OSError):
                 self._file = FileIO(path, "a")
 
-    def write(self, kind: Entry, values: Iterable[object]) -> None:
+    def write(self, values: Iterable[str]) -> None:
         if self._file is not None:
-            lines = "".join(f"{json.dumps([kind, str(each)])}\n" for each in values)
+            lines = "".join(f"{json.dumps(each)}\n" for each in values)
             with suppress(OSError):
                 self._file.write(lines.encode())
 
 
-def leftovers_in(lines: Iterable[bytes]) -> Leftovers:
-    secrets, logins, is_open = set(), [], {}
+def secrets_in(lines: Iterable[bytes]) -> set[str]:
+    secrets = set()
     for line in lines:
-        with suppress(ValueError):  # A full disk can leave half a line.
-            kind, value = json.loads(line)
-            if kind == Entry.SECRET:
-                secrets.add(value)
-            elif kind == Entry.LOGIN:
-                logins.append(value)
-            else:
-                is_open[value] = kind == Entry.OPENED
-    folders = [Path(each) for each in is_open if is_open[each]]
-    return Leftovers(secrets.union(logins[-MAX_LOGINS:]), folders)
+        with suppress(ValueError):  # A killed session can leave half a line.
+            secrets.add(json.loads(line))
+    return secrets
 
 
 LEDGER = SessionLedger()

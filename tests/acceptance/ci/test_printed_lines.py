@@ -86,3 +86,22 @@ def test_plain_pytest_prints_only_the_commands_of_other_plugins(workers: str) ->
     output = launch.pytest("-vv", "-rA", "-n", workers, "plans", env=env).stdout
     assert "1 failed, 1 xfailed" in output
     assert commands(output) == ["::notice::intended"]
+
+
+@pytest.mark.process
+@pytest.mark.usefixtures("hostile")
+def test_plain_pytest_escapes_a_remark_with_the_text_of_a_service() -> None:
+    Path("plans/a.plan").write_text(
+        'plan "A"\nservice s { python "noisy:main" }\n'
+        'scenario "it works" {\n  wait 2s\n  expect s.running\n}\n'
+    )
+    Path("plans/noisy.py").write_text(
+        "import asyncio\n"
+        "async def fail(): raise RuntimeError('##[error]x \\x1b]0;title\\x07\\n::error::y')\n"
+        "async def main(node):\n"
+        "    task = asyncio.create_task(fail())\n"
+        "    await asyncio.Event().wait()\n"
+    )
+    output = launch.pytest("plans").stdout
+    assert "1 passed" in output
+    assert ("[error]x" in output, commands(output), "\x1b]" in output) == (True, [], False)

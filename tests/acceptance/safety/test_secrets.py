@@ -9,8 +9,10 @@ from pathlib import Path
 import pytest
 
 from planc_host.kept_secrets import kept_secrets, secrets_file
+from planc_host.private_folders import private_paths
 from support import launch, sandboxes
 from support.outputs import texts_below
+from support.running_scenarios import running_files
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
 folder = sandboxes.folder
@@ -96,7 +98,7 @@ class LeakyProject:
             }
         )
 
-    def run(self, command):
+    def run(self, command, *, is_killed=False):
         done = launch.module(*command.split(), cwd=self.root, env=self.variables)
         outputs = {"terminal": done.stdout + done.stderr}
         for name in ("reports", "generated", ".planc"):
@@ -106,8 +108,11 @@ class LeakyProject:
         ]
         assert leaks == []
         log = outputs.get(self.root / "reports/p/scenarios/test_it_leaks/logs/n1.log", "")
-        assert "****" in log, outputs["terminal"]
-        assert [each for each in ORDINARY.values() if each not in log] == []
+        if is_killed:
+            assert not log
+        else:
+            assert "****" in log, outputs["terminal"]
+            assert [each for each in ORDINARY.values() if each not in log] == []
         return done.returncode, outputs
 
 
@@ -131,10 +136,35 @@ def test_the_command_cleans_up_after_a_killed_session(folder, command):
     project = LeakyProject(folder, command, 'python "steps:kill"()\nwait 10min', setting)
     (project.root / "dev.db").write_text("rows of the developer")
 
-    status, outputs = project.run(command)
+    status, outputs = project.run(command, is_killed=True)
 
     assert status != 0
+    assert running_files(project.root / "reports", "logs/*") == []
     assert [place for place, text in outputs.items() if "rows of the developer" in text] == []
+
+
+def test_a_killed_job_leaves_its_files_outside_the_project_until_the_next_run(folder):
+    project = LeakyProject(folder, "job", 'python "steps:kill"()\nwait 10min')
+    project.variables["PLANC_VOLUMES"] = str(scratch := folder / "scratch")
+
+    project.run("pytest plans --planc-backend=local", is_killed=True)
+
+    assert any(project.marks["plan"] in each for each in texts_below(scratch).values())
+    (project.root / "plans/q.plan").write_text('plan "Next"\nscenario "s" { expect 1 == 1 }\n')
+    launch.planc("run", "plans/q.plan", "--on=sim", cwd=project.root, env=project.variables)
+    assert texts_below(scratch) == {}
+
+
+def test_verbose_names_the_private_folder_and_the_records_do_not(folder):
+    project = LeakyProject(folder, "verbose", 'expect "{n1.data} {n1.log}" == "elsewhere"')
+
+    _, outputs = project.run("planc run -v")
+
+    output = project.root / "reports/p/scenarios/test_it_leaks"
+    private = private_paths(output)[0]
+    assert f"works in {private}/scenarios/test_it_leaks\n" in outputs["terminal"]
+    assert f"{output}/data/n1" in outputs[output / "summary.json"]
+    assert [place for place, text in outputs.items() if str(private) in text] == ["terminal"]
 
 
 @pytest.mark.parametrize(

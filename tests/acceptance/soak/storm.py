@@ -26,6 +26,7 @@ from tests.acceptance.soak.counting import marked
 
 from planc_runtime.optional.linux.detection import network_mode
 from planc_runtime.optional.linux.netns.rpc_server import LOOPBACK
+from support.running_scenarios import running_files
 
 ROOT = Path(__file__).parents[3]
 MARK = "PLANC_STORM"
@@ -153,7 +154,10 @@ def storm(mode: str, moment: float, folder: Path, *, early: bool) -> tuple[int, 
 
 def _wait_for_nodes(project: Path) -> None:
     began = time.monotonic()
-    while not list(project.glob("reports/**/logs/n3.log")) and time.monotonic() - began < PATIENCE:
+    while (
+        not running_files(project / "reports", "logs/n3.log")
+        and time.monotonic() - began < PATIENCE
+    ):
         time.sleep(0.02)
 
 

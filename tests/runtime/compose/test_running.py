@@ -17,6 +17,7 @@ from planc.execution.runner.stack_backend import unavailable_stacks
 from planc.exit_status import CLEAN, FINDINGS
 from planc.project.project import Compiled, CompiledPlan, CompiledScenario
 from planc_runtime.results.progress_messages import ScenarioResult
+from support.running_scenarios import running_files
 
 SECRETS = ("env-file-canary", "dot-env-canary", "secret-file-canary")
 FILES = {
@@ -238,15 +239,15 @@ def test_logs_are_redacted_if_only_the_runner_is_killed() -> None:
         'plan "Stack"\nuse "compose.yaml"\nscenario "waits" { wait 4min\n expect ready(idle) }\n'
     )
 
-    def wait_for(text: str) -> None:
+    def wait_for(text: str, find=Path.rglob) -> None:
         deadline = time.monotonic() + 120
-        while not any(text in log.read_text() for log in Path("reports").rglob("logs/seed.log")):
+        while not any(text in log.read_text() for log in find(Path("reports"), "logs/seed.log")):
             assert time.monotonic() < deadline, f"the log never contained {text}"
             time.sleep(0.2)
 
     with subprocess.Popen([sys.executable, "-m", "planc", "run", "plans/stack.plan"]) as runner:
         try:
-            wait_for(SECRETS[0])
+            wait_for(SECRETS[0], running_files)
         finally:
             runner.kill()
     wait_for(" ".join("*" * len(each) for each in SECRETS))

@@ -5,7 +5,6 @@ pass.
 from __future__ import annotations
 
 import errno
-import json
 import os
 import re
 import signal
@@ -25,6 +24,7 @@ from planc_runtime.history import History
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.optional.linux.detection import network_mode
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from support.running_scenarios import running_files
 
 FOREVER = """
 async with s.run(load, seconds=3600.0) as run:
@@ -43,10 +43,10 @@ def begin(project: Any, body: str, backend: str) -> subprocess.Popen[str]:
         stderr=subprocess.STDOUT,
         text=True,
     )
-    events = project.root / "reports/demo/tiny/scenarios/test_it_works/events.jsonl"
     deadline = time.monotonic() + 60
     while time.monotonic() < deadline and process.poll() is None:
-        if events.exists() and '"under way"' in events.read_text():
+        events = running_files(project.root / "reports", "events.jsonl")
+        if any('"under way"' in each.read_text() for each in events):
             return process
         time.sleep(0.05)
     process.kill()
@@ -107,8 +107,7 @@ def test_a_killed_run_leaves_no_node_and_no_passed_scenario(project: Any) -> Non
     assert processes_below(project.root) == []
     folder = project.root / "reports/demo/tiny/scenarios/test_it_works"
     assert ScenarioSummary.read(folder).verdict is ScenarioVerdict.INTERRUPTED
-    events = (folder / "events.jsonl").read_text().splitlines()
-    assert any(json.loads(line)["kind"] == "mark" for line in events)
+    assert sorted(each.name for each in folder.rglob("*.*")) == ["source.plan", "summary.json"]
 
 
 def test_a_deadlock_of_the_simulation_is_inconclusive_and_says_who_waits(
@@ -254,7 +253,7 @@ def test_a_disk_that_is_full_is_an_error_of_the_scenario(
         monkeypatch.setattr(EventLog, "_write", full)
     summary = play("s.mark('now')")
     assert summary.verdict is ScenarioVerdict.ERROR
-    assert f"{what}.jsonl: No space left on device" in summary.because
+    assert "No space left on device\nset PLANC_VOLUMES to" in summary.because
 
 
 KILLER = """

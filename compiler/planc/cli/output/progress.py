@@ -67,6 +67,7 @@ class LineDisplay:
         while progress.notices:
             self._print(progress.notices.pop(0))
         now = self._clock()
+        self._transcript.announce_folders(progress)
         self._transcript.announce_failures(progress, now)
         if now - self._last_line >= min(max(MIN_SILENCE, (now - self._began) / 10), MAX_SILENCE):
             self._list_running(progress, now)
@@ -120,6 +121,7 @@ class LiveDisplay:
         while progress.notices:
             self.live.console.print(Text(progress.notices.pop(0), "bright_black"))
         now = time.monotonic()
+        self.transcript.announce_folders(progress)
         self.transcript.announce_failures(progress, now)
         rows = [self._running(each, now) for each in list(progress.running.values())[:MAX_RUNNING]]
         hidden = len(progress.running) - len(rows)

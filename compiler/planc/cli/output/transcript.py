@@ -12,6 +12,7 @@ from planc.cli.console import print_wrapped, rich_console, text_width
 from planc.cli.output.verdicts import STYLE, seeds_by_cause, show_failure, show_parts, show_verdict
 from planc.execution.runner.flake_rates import by_scenario
 from planc.execution.runner.result import RunProgress
+from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.progress_messages import CheckFailed, ScenarioResult
 from planc_runtime.results.run_remarks import notable_remarks, once_each
 from planc_runtime.results.summary import ScenarioSummary
@@ -41,6 +42,15 @@ class Transcript:
     @cached_property
     def console(self) -> Console:
         return rich_console(width=text_width())
+
+    def announce_folders(self, progress: RunProgress) -> None:
+        """Name the private folders of running scenarios, for someone who follows a log."""
+        for scenario in progress.running.values():
+            if self.verbose and scenario.new_folder:
+                # A wrapped path could not be copied.
+                text = sanitize(f"{scenario.line} works in {scenario.new_folder}")
+                self.console.print(text, markup=False, highlight=False, soft_wrap=True)
+            scenario.new_folder = ""
 
     def announce_failures(self, progress: RunProgress, now: float) -> None:
         """Print the checks that have failed in scenarios which go on."""

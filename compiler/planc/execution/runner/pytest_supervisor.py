@@ -14,7 +14,7 @@ from typing import IO, Protocol
 
 from planc.execution.runner.debugger_job_control import Terminal
 from planc.execution.runner.forkserver_client import EarlySession, ForkServer, take_early_session
-from planc.execution.runner.report_dir import LOG, open_log, request_file
+from planc.execution.runner.report_dir import open_log, request_file
 from planc.execution.runner.request import RunRequest
 from planc.execution.runner.result import INTERRUPTED, RunProgress, RunResult
 from planc.execution.runner.session_launchers import SessionProcess as Process
@@ -29,7 +29,7 @@ from planc_host.system_calls.processes import (
     wait_for_pipe,
 )
 from planc_runtime.results.progress_messages import ScenarioResult
-from planc_runtime.results.session_ledger import leftovers_in
+from planc_runtime.results.session_ledger import secrets_in
 from planc_runtime.session_request import TERMINAL_VARIABLE
 
 TICK = 0.2
@@ -92,16 +92,19 @@ class PytestSession:
 
     def run(self) -> RunResult:
         """Run until the process has exited. Raises UsageError if the reports are not writable."""
-        with _private_file() as (ledger, path):
+        with (
+            open_log(self.request.reports) as log,
+            _private_file() as (ledger, path),
+            _private_file() as (output, _),
+        ):
             try:
-                return self._run(replace(self.request, ledger=path))
+                return self._run(replace(self.request, ledger=path), output)
             finally:
-                if any(leftovers := leftovers_in(ledger)):
-                    from planc.execution.runner.session_cleanup import clean_up
+                # A full disk has its own message, from the session.
+                with contextlib.suppress(OSError):
+                    _store_masked(output, ledger, log)
 
-                    clean_up(leftovers, self.request.reports / LOG)
-
-    def _run(self, request: RunRequest) -> RunResult:
+    def _run(self, request: RunRequest, output: IO[bytes]) -> RunResult:
         start_time = time.monotonic()
         progress = RunProgress()
         with contextlib.ExitStack() as stack:
@@ -109,7 +112,9 @@ class PytestSession:
             # The writing end closes when this process exits for any reason. The child watches that.
             watchdog, _ = _pipe(stack)
             with take_early_session() as early:
-                process = self._start(stack, request, write_end.fileno(), watchdog.fileno(), early)
+                process = self._start(
+                    stack, request, output, write_end.fileno(), watchdog.fileno(), early
+                )
                 self._process = process
             stack.callback(_ensure_exit, process)
             write_end.close()
@@ -131,6 +136,9 @@ class PytestSession:
         result = RunResult(status, progress, time.monotonic() - start_time, self.stops > 0)
         if result.ended_abruptly and launcher_for(self.request.backend) is None:
             self._end_xdist_workers(process.pid)
+            from planc_host.private_folders import remove_abandoned_folders
+
+            remove_abandoned_folders()
         return result
 
     def _end_xdist_workers(self, group: int) -> None:
@@ -152,12 +160,12 @@ class PytestSession:
         self,
         stack: contextlib.ExitStack,
         request: RunRequest,
+        log: IO[bytes],
         progress: int,
         watchdog: int,
         early: EarlySession | None,
     ) -> Process:
         request = replace(request, progress=f"/dev/fd/{progress}", watchdog_fd=watchdog)
-        log = stack.enter_context(open_log(request.reports))
         if (launch := launcher_for(request.backend)) is not None:
             return launch(replace(request, ledger=None), progress)
         arguments = request.arguments(stack.enter_context(request_file(request)))
@@ -221,11 +229,22 @@ def _stopped_at_first_failure(status: int, progress: RunProgress) -> bool:
     return status == INTERRUPTED and orderly and not all(each.ok for each in progress.outcomes)
 
 
+def _store_masked(output: IO[bytes], ledger: IO[bytes], log: IO[bytes]) -> None:
+    """Copy what a session has printed to its log in the reports."""
+    output.seek(0)
+    text = output.read()
+    if secrets := secrets_in(ledger):
+        from planc_runtime.results.redaction import Redactor
+
+        text = Redactor(secrets).masked(text)
+    os.write(log.fileno(), text)
+
+
 @contextlib.contextmanager
 def _private_file() -> Iterator[tuple[IO[bytes], str]]:
     """Yield a private file and the path by which the session's xdist workers can open it too."""
     if hasattr(os, "memfd_create"):
-        with open(os.memfd_create("planc-ledger"), "rb") as file:
+        with open(os.memfd_create("planc"), "rb") as file:
             yield file, f"/proc/{os.getpid()}/fd/{file.fileno()}"
     else:
         from tempfile import NamedTemporaryFile

@@ -13,6 +13,7 @@ from planc.execution.runner.time_account import TimeAccount
 from planc_runtime.results.progress_messages import (
     CheckFailed,
     ErrorInTest,
+    FolderOpened,
     Notice,
     Phase,
     PytestUnneeded,
@@ -48,6 +49,8 @@ class RunningScenario:
     has_had_stress_run: bool = False
     failures: list[tuple[float, CheckFailed]] = field(default_factory=list)
     """The checks that have failed, with their times. A display removes them as it prints them."""
+    new_folder: str = ""
+    """The private folder of its current run, until a display has named it."""
 
     @property
     def activity(self) -> str:
@@ -102,6 +105,8 @@ class RunProgress:
                 self.notices += [message.text] * message.milestone
                 if message.id in self.running:
                     self.running[message.id].text = message.text.partition("\n")[0]
+            case FolderOpened() if message.id in self.running:
+                self.running[message.id].new_folder = message.path
             case CheckFailed() if message.id in self.running:
                 self.running[message.id].failures.append((now, message))
             case ScenarioResult():

@@ -143,7 +143,8 @@ class HeldCluster:
         return self._channel.forward(node["host"], port)
 
     def log_of(self, node: HeldNode) -> Path:
-        return self._reports / node["log"]
+        """Return the file in which a log grows while the cluster is up."""
+        return self._reports / node["log"] if self._is_remote else Path(node["private_log"])
 
     def write_authority(self) -> Path | None:
         """Store the certificate that verifies the `https` URLs, which may be on another host."""

@@ -75,7 +75,7 @@ def remember_openings(
             _write(opening.passed, "")
             continue
         if error.is_timeout and _may_be_mistake(config, summary, is_start=error.line is None):
-            _write(opening.timeout(_preparation(config)), str(config.folder.absolute()))
+            _write(opening.timeout(_preparation(config)), str(config.output.absolute()))
         return
 
 

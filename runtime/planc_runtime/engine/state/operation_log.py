@@ -4,6 +4,7 @@ unique.
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
 from planc_runtime.engine.state.failed_steps import FailedSteps
@@ -11,7 +12,7 @@ from planc_runtime.engine.state.server_errors import ServerErrors
 from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
-from planc_runtime.plan.entities import Client
+from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.workloads.spec import Grants
 from planc_runtime.workloads.unique_counter import UniqueCounter
 
@@ -68,6 +69,15 @@ class OperationLog:
     def is_shared(self) -> bool:
         """Whether the system may hold the data of earlier runs."""
         return self.first_value in SHARED_VALUES
+
+    def with_clients(self, workloads: Iterable[Workload]) -> Iterator[tuple[Client, Operation]]:
+        """Yield the operations of some loads and all calls, each with its client."""
+        clients = {each.name: each.client for each in workloads}
+        yield from ((clients[o.workload], o) for o in self.history if o.workload in clients)
+        for (client, _), calls in self.calls.items():
+            yield from ((client, each) for each in calls)
+        for called in self.call_histories.values():
+            yield from zip(called.clients, called.history, strict=False)
 
     def is_earlier_value(self, value: object) -> bool:
         """Return whether another run against the same system has generated a value."""

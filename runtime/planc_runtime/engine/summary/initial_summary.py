@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Any
 
 from planc_runtime.backends.catalog import traits_of
@@ -13,6 +14,7 @@ from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration, with_cluster_names
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.sourcemap import locate, statements_of
+from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.summary import (
     PartSummary,
     ScenarioSummary,
@@ -64,3 +66,8 @@ def initial_summary(
         summary, options.stretch, options.allow_hosts, options.calls
     )
     return summary
+
+
+def write_masked(summary: ScenarioSummary, folder: Path) -> None:
+    """Write the summary that remains if a run is killed. Its parameters may have secrets."""
+    ScenarioSummary.model_validate(SECRETS.redactor().data(summary.model_dump())).write(folder)

@@ -168,12 +168,7 @@ class StoryDetails:
         return [each for each in self.logs if each.node in names or not asked]
 
     def _operations(self) -> Iterator[tuple[Client, Operation]]:
-        clients = {each.name: each.client for each in self.phases.workloads}
-        yield from ((clients[o.workload], o) for o in self.oplog.history if o.workload in clients)
-        for (client, _), calls in self.oplog.calls.items():
-            yield from ((client, each) for each in calls)
-        for called in self.oplog.call_histories.values():
-            yield from zip(called.clients, called.history, strict=False)
+        return self.oplog.with_clients(self.phases.workloads)
 
     def _sent_at(
         self, moment: float | None, end: float | None = None

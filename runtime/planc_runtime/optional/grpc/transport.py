@@ -15,6 +15,7 @@ from typing import Any
 from planc_formats.optional.grpc import messages, schema
 from planc_runtime.clients.errors import NoResponse, NotSent, Rejected, Unsendable
 from planc_runtime.clients.flow_steps import READ_ONLY
+from planc_runtime.clients.issued_tokens import note_tokens_in
 from planc_runtime.clients.outcome import absent_reply, build_reply
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, ProtocolRequest, Scope
 from planc_runtime.clients.status_classes import class_of_status
@@ -152,6 +153,7 @@ class GrpcTransport:
         """Classify a status. `partial` means that the server may have done a part of the call."""
         spec, code = self._spec, fields["code"]
         if code == "OK":
+            note_tokens_in(fields)
             return build_reply(operation, Outcome.OK, {**fields, **scope}, fields)
         declared = code in spec.fail_on or code in spec.unknown_on
         rejections = READ_REJECTIONS if operation.verb in READ_ONLY else REJECTIONS

@@ -56,6 +56,7 @@ class NodeFeed:
 
     def _describe(self, node: ClusterNode) -> HeldNode:
         ports, is_up = dict(node.placement.ports), node.state in UP
+        stored_log = self._config.output / node.log_path.relative_to(self._config.folder)
         return HeldNode(
             host=node.machine,
             name=node.name,
@@ -64,7 +65,8 @@ class NodeFeed:
             tls=[ports[name] for name in node.tls if name in ports],
             is_up=is_up,
             pid=node.node.pid if is_up and isinstance(node.node, HasPid) else None,
-            log=node.log_path.relative_to(self._config.options.reports.absolute()).as_posix(),
+            log=stored_log.relative_to(self._config.options.reports).as_posix(),
+            private_log=str(node.log_path),
             aliases=[] if node.declaration is None else [*node.declaration.aliases],
             sandbox=self._sandbox_of(node),
         )

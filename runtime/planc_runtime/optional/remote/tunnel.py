@@ -57,7 +57,9 @@ class HeldNode(TypedDict):
     is_up: bool
     pid: int | None
     log: str
-    """The path of its log from the report directory."""
+    """The path of its log from the report directory, which gets it when the cluster stops."""
+    private_log: str
+    """The path of its log until then, on the host of the session."""
     aliases: list[str]
     sandbox: HeldSandbox | None
 

@@ -8,11 +8,12 @@ identified by its pid, start time and host, so a reused pid is not mistaken for 
 from __future__ import annotations
 
 import os
-import tempfile
 import uuid
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
+
+from planc_host.private_folders import scratch_parent
 
 RUN = "planc.run"
 OWNER = "planc.owner"
@@ -21,9 +22,6 @@ SCRATCH = "planc.scratch"
 DATA = "planc.data"
 NODE = "planc.node"
 """The node's name. The netns server and the network holders have descriptive names here."""
-SCRATCH_VARIABLE = "PLANC_VOLUMES"
-_ON_DISK = "/var/tmp"
-"""/tmp is often in memory, where a sync costs nothing and a database may not fit."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +35,7 @@ class Labels:
     @classmethod
     def new(cls, data: Path) -> Labels:
         run = uuid.uuid4().hex[:12]
-        return cls(run, str(_scratch_parent() / scratch_name(run)), str(data))
+        return cls(run, str(scratch_parent() / scratch_name(run)), str(data))
 
     def of(self, node: str) -> dict[str, str]:
         identity = {RUN: self.run, OWNER: owner(os.getpid()), MACHINE: host_id(), NODE: node}
@@ -46,11 +44,6 @@ class Labels:
 
 def scratch_name(run: str) -> str:
     return f"planc-{run}"
-
-
-def _scratch_parent() -> Path:
-    usual = _ON_DISK if os.access(_ON_DISK, os.W_OK) else tempfile.gettempdir()
-    return Path(os.environ.get(SCRATCH_VARIABLE) or usual).resolve()
 
 
 def owner(pid: int) -> str:

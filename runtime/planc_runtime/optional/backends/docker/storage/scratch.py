@@ -11,8 +11,9 @@ import re
 from pathlib import Path
 from typing import Any
 
+from planc_host.private_folders import SCRATCH_VARIABLE
 from planc_runtime.errors import CannotRun
-from planc_runtime.optional.backends.docker.ownership_labels import SCRATCH_VARIABLE, Labels
+from planc_runtime.optional.backends.docker.ownership_labels import Labels
 
 
 class Scratch:

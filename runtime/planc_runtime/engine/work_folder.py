@@ -1,0 +1,89 @@
+"""The private folder of one run of a scenario, and the move of its masked files to the reports."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import stat
+import sys
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+from planc_host.private_folders import parent_of_private_folders, private_folder
+from planc_runtime.engine.scenario_folder import writing
+from planc_runtime.results.scenario_coverage import FOLDER as COVERAGE
+from planc_runtime.results.summary import FILE_NAME as SUMMARY
+
+_FILES_WITH_PATHS = (SUMMARY, "events.jsonl", f"{COVERAGE}/**/*.json")
+"""Logs keep their text, because other files have offsets into them."""
+
+
+@dataclass(frozen=True, slots=True)
+class WorkFolder:
+    path: Path
+    alias: Path
+    """A short path for the nodes' data, because that of a Unix socket is limited to 107 bytes."""
+    output: Path
+    """The scenario's folder in the reports."""
+
+    def rewrite_paths(self) -> bool:
+        """Let planc's records name the output folder, and return whether the summary changed."""
+        with writing(self.path):
+            files = (each for pattern in _FILES_WITH_PATHS for each in self.path.glob(pattern))
+            changed = [each for each in files if self._rewrite(each)]
+        return self.path / SUMMARY in changed
+
+    def publish(self) -> None:
+        """Move the files to the output folder. They must be sealed. Raises CannotRun."""
+        with writing(self.output):
+            # The summary comes last, so that a verdict always has its evidence.
+            for name in sorted(os.listdir(self.path), key=lambda each: each == SUMMARY):
+                _move(self.path / name, self.output / name)
+
+    def _rewrite(self, file: Path) -> bool:
+        output = self.output.absolute()
+        text = original = file.read_bytes()
+        for old, new in ((self.path, output), (self.alias, output / "data")):
+            for is_ascii in (True, False):
+                text = text.replace(_in_json(old, is_ascii), _in_json(new, is_ascii))
+        if text != original:
+            file.write_bytes(text)
+        return text != original
+
+
+@contextmanager
+def work_folder(output: Path, *, is_passable: bool) -> Iterator[WorkFolder]:
+    """Yield an empty folder. What is not published is lost with it. Raises CannotRun."""
+    with ExitStack() as stack:
+        with writing(parent_of_private_folders()):
+            top = stack.enter_context(private_folder(output, is_passable=is_passable))
+            # These two names mark a scenario's files, and label its coverage.
+            path = top / "scenarios" / output.name
+            (path / "logs").mkdir(parents=True)
+        yield WorkFolder(path, top / "data", output)
+
+
+def _in_json(path: Path, is_ascii: bool) -> bytes:
+    return json.dumps(str(path), ensure_ascii=is_ascii)[1:-1].encode("utf-8", "backslashreplace")
+
+
+def _move(source: Path, target: Path) -> None:
+    """Merge a tree into another. What this user cannot change was not masked, and stays behind."""
+    status = source.lstat()
+    if stat.S_ISDIR(status.st_mode):
+        if not os.access(source, os.R_OK | os.W_OK | os.X_OK):
+            return
+        target.mkdir(exist_ok=True)
+        for name in os.listdir(source):
+            _move(source / name, target / name)
+        shutil.copymode(source, target)
+    elif stat.S_ISLNK(status.st_mode) or os.access(source, os.R_OK):
+        shutil.move(source, target)
+    else:
+        return
+    if sys.platform != "win32" and status.st_uid != os.geteuid():
+        with suppress(OSError):
+            os.chown(target, status.st_uid, status.st_gid, follow_symlinks=False)

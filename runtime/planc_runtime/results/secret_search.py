@@ -1,0 +1,188 @@
+"""Search for secret values in bytes, in all their spellings and in linear time."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import json
+import mmap
+import os
+import re
+import sys
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator
+from functools import lru_cache
+from itertools import compress, count
+
+from planc_runtime.results.escapes import decodings
+
+_HEAD = 8
+"""The length from which a value is also found inside a word, and when it was cut short."""
+_SHORTEST_DECODED = 4
+_CUT = re.compile(rb"(?:[%\\&][#\w]{0,5})?(?:\xe2\x80\xa6|\.\.\.)")
+"""An ellipsis, which may follow the first half of an escape."""
+_WINDOW = 1 << 20
+"""The bytes that are decoded at a time, because a node's files can be larger than the memory."""
+_MAX_GROWTH = 32
+"""The length that nested escapes give one byte, as far as the overlap of windows allows for it."""
+_WORD = re.compile(rb"\w")
+_QUOTINGS = [
+    str.maketrans(each)
+    for each in (
+        {"'": "''"},
+        {'"': '""'},
+        {"'": "'\"'\"'"},
+        {"'": "'\\''"},
+        {"{": "{{", "}": "}}"},
+    )
+]
+"""The escapes of SQL, of a shell and of plans, which cannot be decoded without their context."""
+_FEW_HEADS = 32
+"""Up to this number, one search for each head is faster than one look-up for each byte."""
+
+Bytes = bytes | bytearray | mmap.mmap
+
+
+class _Forms:
+    """The forms with one head. They can be many, because all JSON web tokens begin alike."""
+
+    __slots__ = ("_all", "_lengths", "_sorted")
+
+    def __init__(self) -> None:
+        self._all: set[bytes] = set()
+        self._lengths: tuple[int, ...] = ()
+        self._sorted: list[bytes] = []
+
+    def add(self, form: bytes) -> None:
+        if form not in self._all:
+            if len(form) not in self._lengths:
+                self._lengths = tuple(sorted((*self._lengths, len(form)), reverse=True))
+            self._all.add(form)
+            self._sorted.append(form)
+
+    def matched_length(self, text: bytes, start: int) -> int:
+        """Return the length of the longest form at an offset, or of a part before an ellipsis."""
+        rest = text[start : start + self._lengths[0]]
+        whole = next((n for n in self._lengths if n <= len(rest) and rest[:n] in self._all), 0)
+        if whole == self._lengths[0] or not _CUT.search(
+            text, start, start + len(rest) + _MAX_GROWTH
+        ):
+            return whole
+        self._sorted.sort()
+        at = bisect_left(self._sorted, rest)
+        nearest = self._sorted[max(at - 1, 0) : at + 1]
+        common = max(len(os.path.commonprefix([each, rest])) for each in nearest)  # noqa: RUF071
+        return common if _CUT.match(text, start + common) else whole
+
+
+class SecretSearch:
+    def __init__(self) -> None:
+        self._values: set[str] = set()
+        self._short: set[bytes] = set()
+        self._by_head: dict[int, _Forms] = {}
+        """The other forms, by their first eight bytes as a number."""
+        self._shortest, self._overlap = sys.maxsize, 0
+
+    def add(self, values: Iterable[str]) -> None:
+        new = set(values) - self._values
+        self._values |= new
+        for form in (form for value in new for form in _encodings(value)):
+            if len(form) < _HEAD:
+                self._short.add(form)
+            else:
+                head = int.from_bytes(form[:_HEAD], sys.byteorder)
+                forms = self._by_head.get(head) or _Forms()
+                forms.add(form)
+                self._by_head[head] = forms
+            self._shortest = min(self._shortest, len(form), _HEAD)
+            self._overlap = max(self._overlap, _MAX_GROWTH * len(form))
+
+    def __bool__(self) -> bool:
+        return bool(self._overlap)
+
+    def is_in(self, data: Bytes) -> bool:
+        return any(self._ranges(data))
+
+    def ranges(self, data: Bytes) -> list[tuple[int, int]]:
+        """Return where the secrets are, in order. Those that overlap have one range."""
+        merged: list[tuple[int, int]] = []
+        for start, end in sorted(self._ranges(data)):
+            if merged and start < merged[-1][1]:
+                merged[-1] = merged[-1][0], max(merged[-1][1], end)
+            else:
+                merged.append((start, end))
+        return merged
+
+    def _ranges(self, data: Bytes) -> Iterator[tuple[int, int]]:
+        size = max(_WINDOW, self._overlap)
+        for window in range(0, len(data) if len(data) >= self._shortest else 0, size):
+            low = max(window - _MAX_GROWTH, 0)
+            for level in decodings(bytes(data[low : window + size + self._overlap])):
+                for match in self._matches(level.text):
+                    start, end = (low + level.original_offset(each) for each in match)
+                    if window <= start < window + size:
+                        yield start, end
+
+    def _matches(self, text: bytes) -> Iterator[tuple[int, int]]:
+        for form in tuple(self._short):
+            for start in _offsets(form, text):
+                end = start + len(form)
+                if not _WORD.search(text[max(start - 1, 0) : start] + text[end : end + 1]):
+                    yield start, end
+        for start in self._offsets_of_heads(text):
+            forms = self._by_head[int.from_bytes(text[start : start + _HEAD], sys.byteorder)]
+            if length := forms.matched_length(text, start):
+                yield start, start + length
+
+    def _offsets_of_heads(self, text: bytes) -> Iterator[int]:
+        if len(self._by_head) <= _FEW_HEADS:
+            for head in tuple(self._by_head):
+                yield from _offsets(head.to_bytes(_HEAD, sys.byteorder), text)
+            return
+        for shift in range(min(_HEAD, len(text) - _HEAD + 1)):
+            end = len(text) - (len(text) - shift) % _HEAD
+            numbers = memoryview(text)[shift:end].cast("Q")
+            yield from compress(count(shift, _HEAD), map(self._by_head.__contains__, numbers))
+
+
+def _offsets(part: bytes, text: bytes) -> Iterator[int]:
+    start = -1
+    while (start := text.find(part, start + 1)) >= 0:
+        yield start
+
+
+@lru_cache(maxsize=1024)
+def _encodings(value: str) -> set[bytes]:
+    """Return the forms that a value can have in the `decodings` of a text."""
+    data = value.encode("utf-8", "surrogatepass")
+    texts = {
+        value,
+        *(value.translate(each) for each in _QUOTINGS),
+        json.dumps(value)[1:-1],
+        repr(value)[1:-1],
+        " ".join(value.split()),
+        # Timed logs put a time between the lines of a value.
+        *(line for line in value.splitlines() if len(line.strip()) >= _HEAD),
+        *([base64.b64encode(data).decode().rstrip("="), data.hex()] if len(data) >= _HEAD else ()),
+        *_inside_base64(data),
+    }
+    forms = {text.encode("utf-8", "surrogatepass") for text in texts}
+    # A program may pass on the bytes of a file that is not UTF-8, or take UTF-8 for Latin-1.
+    forms.add(data.decode("latin-1").encode())
+    with contextlib.suppress(UnicodeEncodeError):
+        forms.add(value.encode("latin-1"))
+    # A part of the value can look like an escape, and is then decoded with the text around it.
+    return {
+        level.text
+        for form in filter(None, forms)
+        for depth, level in enumerate(decodings(form))
+        if not depth or len(level.text) >= _SHORTEST_DECODED
+    }
+
+
+def _inside_base64(data: bytes) -> Iterator[str]:
+    """Yield what a value becomes within a longer Base64 text, such as that of basic `auth`."""
+    for start in range(3):
+        groups = data[start : start + (len(data) - start) // 3 * 3]
+        if len(encoded := base64.b64encode(groups).decode()) >= _HEAD:
+            yield encoded
