@@ -93,7 +93,7 @@ def test_the_stored_checksums_tell_an_edit_from_a_learned_line(project: Path) ->
 def test_a_learned_plan_keeps_its_verdict(
     project: Path, monkeypatch: pytest.MonkeyPatch, module: str
 ) -> None:
-    if reason := HostCapabilities(project).here("local", ["sandbox"]).missing.get("sandbox"):
+    if reason := HostCapabilities(project).here("local", ["file_view"]).missing.get("file_view"):
         pytest.skip(reason)
     stored = json.loads((project / "stored/verdicts.json").read_text("utf-8"))
     monkeypatch.setenv("RECORDED_USERNAME", "ada")

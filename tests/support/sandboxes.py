@@ -17,7 +17,7 @@ def folder():
     """A folder that any user can reach, unlike `tmp_path`, on a host that has the sandbox."""
     from planc_runtime.optional.linux.detection import network_mode
 
-    if reason := network_mode.select().missing.get("sandbox"):
+    if reason := network_mode.select().missing.get(network_mode.FILE_VIEW):
         pytest.skip(reason)
     with tempfile.TemporaryDirectory(prefix="planc-") as name:
         yield Path(name).resolve()

@@ -185,13 +185,9 @@ def _network_needs(cluster: m.Cluster) -> list[tuple[str, str, Span]]:
 
 
 def _service_needs(plan: m.Plan, cluster: m.Cluster) -> Iterator[tuple[str, str, Span]]:
-    """Yield the uses of IPv6 addresses and of `sandbox` in a cluster's services."""
+    """Yield the uses of IPv6 addresses in a cluster's services."""
     for service in _services_of(plan, cluster):
         yield from _ipv6_needs(service)
-        # Whether planc starts such a node on this host's files depends on the backend.
-        may_run_elsewhere = service.image or service.compose or cluster.pods or cluster.addresses
-        if service.sandbox and not may_run_elsewhere:
-            yield "sandbox", "sandbox", service.span
 
 
 def _step_needs(plan: m.Plan, scenario: m.Scenario) -> Iterator[tuple[str, str, Span]]:

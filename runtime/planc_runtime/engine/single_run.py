@@ -118,7 +118,7 @@ def _run_in(
             fault_kinds |= _kinds_for_overlaps(options.backend)
         settings = Settings(summary.seed, folder, options.coverage, fault_kinds, work.alias)
         settings = replace(settings, budget=_budget(), allow_hosts=options.allow_hosts)
-        settings = replace(settings, may_adopt=_may_adopt(declaration))
+        settings = replace(settings, may_adopt=_may_adopt(declaration), project=config.root)
         if uses_compose(declaration.clusters):
             config = optional_parts.with_stacks(config, summary)
         config = _with_redacted_progress(config)

@@ -74,6 +74,8 @@ class Settings:
     """The hosts outside the test network that the command line names, as HOST or HOST:PORT."""
     may_adopt: bool = False
     """True if a cluster may name pods without a release, which must then be running already."""
+    project: Path | None = None
+    """The root of the user's project. No node may change it, or any other file of the user."""
 
 
 class FaultHandle(Protocol):
@@ -138,7 +140,7 @@ class Traits:
     guards_workers: bool = False
     """The world also sees which files the plan's Python is about to write."""
     sandboxes: bool = False
-    """Its worlds implement `HasSandbox`."""
+    """Its worlds implement `HasSandbox`, and show their nodes what builds have withheld."""
 
 
 class Backend(Protocol):

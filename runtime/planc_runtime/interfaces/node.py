@@ -146,7 +146,7 @@ class StopPolicy:
 
 @dataclass(frozen=True, slots=True)
 class Sandbox:
-    """The settings of a node that runs on a copy-on-write view of this host's files."""
+    """The settings of a node whose service has `sandbox`."""
 
     project: Path
     localhost: Mapping[int, str] = field(default_factory=dict)
@@ -193,7 +193,7 @@ class Launch:
     extra_args: tuple[str, ...] = ()
     """Arguments that follow the command of the container or image, if `argv` is None."""
     sandbox: Sandbox | None = None
-    """It is set only for a world with `HasSandbox`."""
+    """It is not set for a node that runs from an image."""
     first_start: Launch | None = None
     """What the engine passes in place of this launch at a node's first start, if that differs."""
 

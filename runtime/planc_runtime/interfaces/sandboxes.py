@@ -1,13 +1,8 @@
-"""The interface of worlds that can run services with the setting `sandbox`."""
+"""The interface of worlds that confine the processes of services with the setting `sandbox`."""
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import NamedTuple, Protocol, runtime_checkable
-
-CAPABILITY = "sandbox"
-FEATURE = "run a service in a `sandbox`"
-"""What a backend cannot do if it lacks the capability."""
 
 
 class SandboxHolder(NamedTuple):
@@ -20,9 +15,8 @@ class SandboxHolder(NamedTuple):
 
 @runtime_checkable
 class HasSandbox(Protocol):
-    """A world that honours `Launch.sandbox`."""
+    def prepare_sandbox(self, withheld: str | None) -> SandboxHolder | None:
+        """Give the nodes the changes in the store `withheld`, before the first of them starts.
 
-    async def prepare_sandbox(
-        self, node: str, project: Path, withheld: str | None
-    ) -> SandboxHolder:
-        """Prepare for a node that is about to be created. Raises NotSupported."""
+        Returns None on a host without namespaces. Raises CannotRun.
+        """

@@ -89,7 +89,7 @@ def _docker_limits(engine: dict[str, Any], local: dict[str, Any]) -> dict[str, A
         limits = {name: why for name, why in local["missing"].items() if _OF_KERNEL.search(why)}
         is_inferred = not engine["needs_runner"] and "kernel_limits" not in engine
         limits = {**(limits if is_inferred else {}), **engine["limits"]}
-        available = sorted({*local["abilities"], *local["missing"]} - {*limits, "sandbox"})
+        available = sorted({*local["abilities"], *local["missing"]} - {*limits, "file_view"})
         docker = {"rung": "docker", "abilities": available, "missing": limits, "remedies": []}
         return {"docker": docker} if limits else {}
     missing = dict.fromkeys(sorted({*local["abilities"], *local["missing"]}), engine["missing"])

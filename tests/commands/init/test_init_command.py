@@ -49,7 +49,7 @@ FORGETS = 'database.execute("delete from notes"); database.commit()\n\nclass Han
 
 
 def require_sandbox(project):
-    if reason := HostCapabilities(project).here("local", ["sandbox"]).missing.get("sandbox"):
+    if reason := HostCapabilities(project).here("local", ["file_view"]).missing.get("file_view"):
         pytest.skip(reason)
 
 

@@ -77,7 +77,7 @@ def test_every_capability_is_exercised_by_the_suite() -> None:
     # The faults of pods need a release, so tests/runtime/kubernetes has their tests.
     # The clients hang up without calling the backend, so scenarios test that.
     # Only `local` has a sandbox, and tests/runtime/lifecycle has its tests.
-    assert exercised == set(CAPABILITIES) - set(WITHOUT_PODS) - {"hang_up", "sandbox"}
+    assert exercised == set(CAPABILITIES) - set(WITHOUT_PODS) - {"hang_up", "file_view"}
 
 
 def test_the_table_knows_every_backend_of_the_release() -> None:

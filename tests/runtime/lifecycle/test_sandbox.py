@@ -125,7 +125,7 @@ print([each.path for each in NodeInspector(address).sqlite_files([])])
 
 @pytest.fixture(autouse=True)
 def _require_sandbox() -> None:
-    if reason := network_mode.select().missing.get("sandbox"):
+    if reason := network_mode.select().missing.get(network_mode.FILE_VIEW):
         pytest.skip(reason)
 
 

@@ -24,7 +24,7 @@ CAPABILITIES = (
         for fault in FAULTS.values()
         if fault.category != "node" and fault.capability != HOOKS
     ),
-    ON_PORT, AT_STEP, "ipv6", "multicast", "retransmit", "sandbox",
+    ON_PORT, AT_STEP, "ipv6", "multicast", "retransmit", "file_view",
 )  # fmt: skip
 """All capabilities in the order of the manual: nodes, links, clocks, disks, resources, and
 features that are not faults.

@@ -18,7 +18,7 @@ _SUPPORT: dict[str, Support] = {
     ),
     "crash_child": exact("SIGKILL to the oldest child of the container's server"),
     "probe": exact("read from /proc for all processes of the container"),
-    "sandbox": impossible("only a service with an image has files of its own"),
+    "file_view": impossible("a container has files of its own"),
     "throttle_cpu": exact(
         "CPU quota of the container's control group", "the minimum is 1 % of a core"
     ),

@@ -25,7 +25,7 @@ EXTERNAL = Backend(
                 **dict.fromkeys(CAPABILITIES, impossible(_NO_ACCESS)),
                 **WITHOUT_PODS,
                 **dict.fromkeys(
-                    ("probe", "at_step", "ipv6", "multicast", "retransmit", "sandbox"),
+                    ("probe", "at_step", "ipv6", "multicast", "retransmit", "file_view"),
                     impossible("planc knows only the address of a server"),
                 ),
                 **dict.fromkeys(

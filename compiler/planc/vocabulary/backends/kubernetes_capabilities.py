@@ -47,7 +47,7 @@ _SUPPORT: dict[str, Support] = {
     "corrupt": impossible("a pod does not verify checksums, so it would accept damaged data"),
     "retransmit": impossible("the TCP settings of a pod are read-only"),
     "ipv6": impossible("a node has only the primary address of its pod"),
-    "sandbox": impossible("only a service with an image has files of its own"),
+    "file_view": impossible("a pod has files of its own"),
     "multicast": impossible("most pod networks do not carry it"),
 }
 

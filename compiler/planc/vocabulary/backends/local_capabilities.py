@@ -93,7 +93,7 @@ _NETNS: dict[str, Support] = {
     "ipv6": exact("each host also has a unique local address; faults apply to both IP versions"),
     "multicast": exact("the bridge delivers it, and the switch delivers copies on impaired links"),
     "retransmit": approximate("it sets tcp_rto_max_ms, which needs Linux 6.15 and is at least 1 s"),
-    "sandbox": exact("overlayfs in a mount namespace"),
+    "file_view": exact("overlayfs in a mount namespace"),
 }
 
 _NO_PACKETS = impossible("the proxy forwards TCP streams and does not see packets")
@@ -119,7 +119,7 @@ _REDIRECT: dict[str, Support] = {
     "ipv6": impossible("the addresses in 127.0.0.0/8 are IPv4 only"),
     "multicast": impossible("all nodes share one interface and its multicast groups"),
     "retransmit": impossible("the setting is global to this host, so planc does not change it"),
-    "sandbox": impossible("nodes share the files and the network of this host"),
+    "file_view": impossible("nodes run in a copy of the project"),
 }
 
 _NO_NETWORK = impossible("all nodes share the network of this host")

@@ -25,7 +25,7 @@ OTHER_FEATURES = {
     "ipv6": "`{node.ip6}`",
     "multicast": "multicast and broadcast datagrams",
     "retransmit": "`retransmit D` of a cluster",
-    "sandbox": "`sandbox` without an image",
+    "file_view": "overlays of the host's files, in place of copies",
 }
 """The plan features that require a capability that is not a fault."""
 _LOCAL_MODES = BACKENDS["local"].modes

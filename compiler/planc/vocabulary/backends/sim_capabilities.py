@@ -78,7 +78,7 @@ SIM = Backend(
                 "fail_names": exact("getaddrinfo fails"),
                 "move_name": exact("getaddrinfo gives the new address"),
                 "ipv6": impossible("simulated hosts have IPv4 addresses only"),
-                "sandbox": impossible("simulated nodes share the files of this host"),
+                "file_view": impossible("the simulator copies each file that a node changes"),
                 "multicast": impossible("a simulated datagram has a single receiver"),
                 "retransmit": exact("the maximum retransmission timeout of the simulated TCP"),
             },

@@ -111,7 +111,7 @@ class NodePlacer:
 
         async def create(machine: str) -> None:
             if machines[machine].service.sandbox:
-                await self._prepare_sandbox(machine)
+                self._prepare_sandbox(machine)
             created[machine] = await world.create_node(
                 machine, dict(machines[machine].service.ports)
             )
@@ -137,14 +137,13 @@ class NodePlacer:
         await run_concurrently(map(create, machines))
         return [created[machine] for machine in machines]
 
-    async def _prepare_sandbox(self, machine: str) -> None:
+    def _prepare_sandbox(self, machine: str) -> None:
         from planc_runtime.interfaces.sandboxes import HasSandbox
         from planc_runtime.sandbox_request import Gaps
 
-        if isinstance(world := self.topology.world, HasSandbox):
-            holder = await world.prepare_sandbox(
-                machine, self.config.root, self.config.builds.withheld
-            )
+        if not isinstance(world := self.topology.world, HasSandbox):
+            return
+        if (holder := world.prepare_sandbox(self.config.builds.withheld)) is not None:
             self.topology.sandbox_holder = holder.pid
             if warning := Gaps(processes=holder.gap).warning(machine):
                 self.config.announce(f"warning: {warning}")

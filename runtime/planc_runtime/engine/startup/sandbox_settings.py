@@ -1,17 +1,14 @@
-"""What the setting `sandbox` means for a node on each backend."""
+"""What the setting `sandbox` means for a node."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from planc_host.platform_support import ON_LOCAL
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.program_lookup import runs_from_image
-from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.node import Sandbox
-from planc_runtime.interfaces.sandboxes import FEATURE, HasSandbox
 from planc_runtime.plan.entities import Service
 
 
@@ -23,11 +20,9 @@ def sandbox_of(
     project: Path,
     withheld: str | None,
 ) -> Sandbox | None:
-    """Raises NotSupported if the node would run unprotected. An image has its own files."""
+    """An image has its own files and its own working directory."""
     if not service.sandbox or runs_from_image(service, world):
         return None
-    if not isinstance(world, HasSandbox):
-        raise NotSupported(world.name, FEATURE, help=f"run it {ON_LOCAL}")
     localhost: dict[int, str] = {}
     if node.declaration is not None:
         for dependency in node.declaration.depends:

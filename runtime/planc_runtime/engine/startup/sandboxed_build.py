@@ -10,15 +10,13 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from planc_host.output_folders import BUILD_OUTPUTS, repository_of
-from planc_host.platform_support import ON_LOCAL
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.nodes.template_rendering import render_template
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.build_process import BuildResult, run_build
 from planc_runtime.engine.startup.env_file_reader import variables_from_files
 from planc_runtime.engine.startup.withheld_builds import Stores
-from planc_runtime.errors import NotSupported, PlancError
-from planc_runtime.interfaces.sandboxes import FEATURE
+from planc_runtime.errors import PlancError
 from planc_runtime.plan.entities import Service
 from planc_runtime.plan.scope import Scope
 from planc_runtime.sandbox_request import LAUNCHER, SERVERS_VARIABLE, SandboxRequest, find_gaps
@@ -35,13 +33,7 @@ _SHOWN_FILES = 3
 def build_in_sandbox(
     argv: Sequence[str], stores: Stores, service: Service, config: ScenarioConfig
 ) -> BuildResult:
-    """Raises NotSupported if the service itself could not run afterwards."""
-    traits = traits_of(backend := config.options.backend)
-    if traits.simulated:
-        raise NotSupported(backend, FEATURE, help=f"run it {ON_LOCAL}")
-    gaps = find_gaps(config.root)
-    if gaps.sandbox and traits.sandboxes:
-        raise NotSupported(backend, f"{FEATURE} here: {gaps.sandbox}", help="see `planc doctor`")
+    traits, gaps = traits_of(config.options.backend), find_gaps(config.root)
     if warning := gaps.warning(f"the build of {service.name}"):
         config.announce(f"warning: {warning}")
     with TemporaryDirectory(prefix="planc-build-", ignore_cleanup_errors=True) as scratch:

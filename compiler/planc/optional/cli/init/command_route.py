@@ -20,10 +20,7 @@ from planc.optional.init.service.service_project import BACKEND, ServiceProject
 from planc.optional.init.service.start_options import StartOptions, variables_of
 from planc.optional.init.service.wiring import suggested
 from planc.optional.init.starting.stack_session import NotObserved
-from planc.project.host_capabilities import HostCapabilities
 from planc.project.init_command import init_command
-
-_SANDBOX = "sandbox"
 
 
 def options_of(given: Namespace) -> StartOptions:
@@ -78,7 +75,6 @@ def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:
             f"`{project.plan_path}` already exists; nothing was written",
             "run it with `planc run`, update it with --record or --har, or delete it",
         )
-    _require_sandbox(root)
     session = RecordedPlanSession(root, source, announce) if source else None
     try:
         sessions = service.start(NoticeDisplay(), announce, session.attend if session else None)
@@ -103,12 +99,3 @@ def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:
 def _other_options(root: Path, options: StartOptions) -> str:
     words = unused_options(root, options) if options.commands else []
     return printable(f"the repository's files also suggest {shlex.join(words)}") if words else ""
-
-
-def _require_sandbox(root: Path) -> None:
-    here = HostCapabilities(root).here(BACKEND, [_SANDBOX])
-    if here and _SANDBOX in here.missing:
-        raise UsageError(
-            f"this host cannot keep a service away from your own data: {here.missing[_SANDBOX]}",
-            "; ".join(here.remedies) or "`planc doctor` shows what the host lacks",
-        )

@@ -222,7 +222,7 @@ def _init_cluster(folder: Path, given: Namespace) -> int:
     files = {name: text.encode() for name, text in {**texts, path: plan}.items()}
     write_all(folder, files, "edit it, or rename it to get a new one")
     keep_variables(root, secrets, {})
-    print("note: nothing was started; the plan runs your commands without a sandbox")
+    print("note: nothing was started")
     print(f"before the first run: replace each TODO in {folder / path}")
     run = "planc run" if config.backend == BACKEND else f"planc run {path} --on {BACKEND}"
     steps = {

@@ -11,7 +11,7 @@ from planc_runtime.optional.container_engine.description import limits_of
 
 _LIFECYCLE = frozenset({"crash", "stop", "restart", "pause", "signal", "crash_child", "probe"})
 _QUOTA = "throttle_cpu"
-_OF_LOCAL = "sandbox"
+_OF_LOCAL = "file_view"
 
 
 def detect(

@@ -18,7 +18,9 @@ from typing import Any
 
 from planc_runtime.backend_support.launch import command_line
 from planc_runtime.interfaces.backend import HostCommand, RunningCommand, Settings
+from planc_runtime.interfaces.node import Launch
 from planc_runtime.optional.backends.local.network_setup import NAMES
+from planc_runtime.optional.backends.local.private_project import PrivateProject
 from planc_runtime.optional.linux.host_faults.fault_rule_merging import State
 from planc_runtime.optional.linux.supervisor.client import Incarnation, SupervisorClient
 
@@ -49,8 +51,10 @@ class SupervisedCommand:
 class CommandLauncher:
     """The launcher of a world's commands."""
 
-    def __init__(self, supervisor: SupervisorClient, settings: Settings) -> None:
-        self._supervisor = supervisor
+    def __init__(
+        self, supervisor: SupervisorClient, settings: Settings, private: PrivateProject
+    ) -> None:
+        self._supervisor, self._private = supervisor, private
         self._directory, self._faults = settings.directory, settings.faults
         self._numbers = itertools.count(1)
         self._ends: defaultdict[str, set[asyncio.Future[Any]]] = defaultdict(set)
@@ -61,26 +65,26 @@ class CommandLauncher:
         host: str,
         command: HostCommand,
         clock: list[State],
-        proxy: dict[str, str] | None,
+        proxy: dict[str, Any] | None,
         record_sync: RecordSync | None = None,
-        root: Path = command_line.HOST_ROOT,
     ) -> RunningCommand:
         """Start a program on a host. Raises CannotRun if the exec fails.
 
         `clock` is the host's clock fault, if any, and `proxy` is the host's proxy configuration.
-        `record_sync` receives each sync of the program before that takes effect. `root` leads to
-        the files that it sees.
+        `record_sync` receives each sync of the program before that takes effect. A command
+        with a launch sees the files of the nodes, and any other sees the real ones.
         """
-        launch, (name, *arguments) = command.launch, command.argv
+        launch, private = command.launch, self._private
         if launch is None:
             env = {**os.environ, **command_line.temporary_variables(), **command.env}
-            folder = Path.cwd()
+            argv, folder, root = [*command.argv], Path.cwd(), command_line.HOST_ROOT
         else:
             # The command is not part of the node, so its coverage is not measured.
             launch = replace(launch, coverage=False)
-            env = {**command_line.environment(launch, self._directory), **command.env}
-            folder = launch.cwd or launch.info.data
-        program = command_line.find_program(name, folder, env, root=root)
+            env = private.variables(self._environment(private.launch(launch), command))
+            argv, root = [*map(private.text, command.argv)], private.root
+            folder = private.launch(launch).cwd or launch.info.data
+        argv[0] = command_line.find_program(argv[0], folder, env, root=root)
         is_sandboxed = launch is not None and launch.sandbox is not None
 
         def empty_outputs() -> None:
@@ -96,7 +100,7 @@ class CommandLauncher:
                 files["defers_signals"] = True
             incarnation = await self._supervisor.start(
                 f"{host}#command-{next(self._numbers)}",
-                [program, *arguments],
+                argv,
                 env,
                 folder,
                 command.output,
@@ -106,6 +110,7 @@ class CommandLauncher:
                 proxy=proxy,
                 errors=command.errors,
                 auxiliary=True,
+                view=launch is not None and private.view is not None,
                 sandbox=is_sandboxed,
             )
             self._ends[host].add(incarnation.ended)
@@ -121,11 +126,16 @@ class CommandLauncher:
         from planc_runtime.optional.backends.local.setups.runner import SetupRunner
 
         empty_outputs()  # The caller reads them even if a copy replaces the command.
-        argv, file = [program, *arguments], self._directory / NAMES / f"{host}.hosts"
+        file = self._directory / NAMES / f"{host}.hosts"
         hosts = file.read_text("utf-8") if file.exists() else ""
-        config = Configuration(command.setup, argv, env, launch, self._directory, hosts)
+        # The path of a copy of the project differs in each scenario, and must not be in the key.
+        declared = [argv[0], *command.argv[1:]], self._environment(launch, command)
+        config = Configuration(command.setup, *declared, launch, self._directory, hosts, root)
         obstacle = await self._obstacle(host, bool(clock), is_sandboxed)
         return await SetupRunner(config, start, self._faults).run(obstacle)
+
+    def _environment(self, launch: Launch, command: HostCommand) -> dict[str, str]:
+        return {**command_line.environment(launch, self._directory), **command.env}
 
     async def _obstacle(self, host: str, has_wrong_clock: bool, is_sandboxed: bool) -> str:
         """Return why no result of a `setup` command may be kept or used, if there is a reason."""

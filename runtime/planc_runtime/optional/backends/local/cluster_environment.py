@@ -43,8 +43,10 @@ from planc_runtime.interfaces.node import Launch, Placement
 from planc_runtime.optional.backends.local import pause_fault
 from planc_runtime.optional.backends.local.auxiliary_command_launcher import CommandLauncher
 from planc_runtime.optional.backends.local.host_faults import LocalHostFaults
+from planc_runtime.optional.backends.local.localhost_routes import LocalhostRoutes
 from planc_runtime.optional.backends.local.network_setup import Network, open_network
 from planc_runtime.optional.backends.local.node import LocalNode
+from planc_runtime.optional.backends.local.private_project import PrivateProject
 from planc_runtime.optional.linux.detection import network_mode
 from planc_runtime.optional.linux.host_faults import interception_needs
 from planc_runtime.optional.linux.netns.network import TESTER, NetnsNetwork
@@ -60,7 +62,6 @@ from planc_vocabulary.disk_outcomes import ChosenOutcome
 if TYPE_CHECKING:
     from planc_runtime.interfaces.sandboxes import SandboxHolder
     from planc_runtime.interfaces.setups import SharedSetup
-    from planc_runtime.optional.backends.local.sandbox import LocalSandbox
 
 ON_ANY_NETWORK = frozenset(
     {"crash", "stop", "restart", "pause", "signal", "crash_child", "probe", "hang_up"}
@@ -91,13 +92,13 @@ class LocalWorld(InterceptedWorld):
         self._network = network
         self._supervisor = supervisor
         self._host_faults = LocalHostFaults(supervisor, settings.seed)
-        self._commands = CommandLauncher(supervisor, settings)
+        self._private = PrivateProject()
+        self._commands = CommandLauncher(supervisor, settings, self._private)
         self._children = ServerChildren()
         self._cpu_meter = CpuWaitMeter()
         self._nodes: dict[str, LocalNode] = {}
-        self._sandbox: LocalSandbox | None = None
+        self._routes = LocalhostRoutes(network, self._nodes)
         self._until_end = ExitStack()
-        self._inspectors: dict[str, str] = {}
         self._data = short_data_path(settings)
         self._loop = asyncio.get_running_loop()
         self._started_at = self._loop.time()
@@ -116,7 +117,8 @@ class LocalWorld(InterceptedWorld):
         world = cls(settings, network, supervisor)
         try:
             world._keep_from_neighbours()
-        except CannotRun:
+            await world._private.open(settings, network, lambda name: world._nodes[name].pid)
+        except BaseException:
             await world.close()
             raise
         return world
@@ -151,40 +153,17 @@ class LocalWorld(InterceptedWorld):
     async def create_node(self, name: str, ports: dict[str, int]) -> LocalNode:
         return self.node(self.place(name, ports))
 
-    async def prepare_sandbox(
-        self, node: str, project: Path, withheld: str | None
-    ) -> SandboxHolder:
+    def prepare_sandbox(self, withheld: str | None) -> SandboxHolder | None:
         """See `HasSandbox`."""
-        sandbox = await self._open_sandbox(project, withheld)
-        self._inspectors[node] = sandbox.inspections.address_of(node)
-        return sandbox.holder
+        return self._private.prepare_sandbox(withheld)
 
-    async def _open_sandbox(self, project: Path, withheld: str | None) -> LocalSandbox:
-        from planc_runtime.interfaces.sandboxes import CAPABILITY, FEATURE
-        from planc_runtime.optional.backends.local.sandbox import LocalSandbox
-
-        if CAPABILITY not in self.capabilities or not isinstance(self._network, NetnsNetwork):
-            fix = ", or ".join(network_mode.fixes(network_mode.select())) or "see `planc doctor`"
-            raise NotSupported(self.name, f"{FEATURE} here: {self.missing[CAPABILITY]}", help=fix)
-        if self._sandbox is None:
-            self._sandbox = LocalSandbox(
-                self._network.rpc,
-                self._settings.directory,
-                project,
-                withheld,
-                lambda e: self._nodes[e].pid,
-            )
-            await self._sandbox.inspections.start()
-        return self._sandbox
-
-    async def _files_of(self, launch: Launch | None) -> Path:
-        """Set up the sandbox of a launch, if any, and return the root of the files that it sees."""
-        if launch is None or launch.sandbox is None:
-            return command_line.HOST_ROOT
-        sandbox = await self._open_sandbox(launch.sandbox.project, launch.sandbox.withheld)
-        node = next(e for e in self._nodes.values() if e.placement.address == launch.info.address)
-        sandbox.forward(node.placement.name, launch.sandbox.localhost, node.log.path)
-        return sandbox.root
+    async def _connect(self, host: str, launch: Launch | None) -> dict[str, Any] | None:
+        """Prepare the network for a program, and return its proxy configuration, if any."""
+        if launch is not None and launch.sandbox is not None:
+            # An upgrade may bring the first service with that setting.
+            self.prepare_sandbox(launch.sandbox.withheld)
+            await self._routes.add(self._nodes[host], launch.sandbox.localhost)
+        return self._network.proxy_config(host)
 
     def place(self, name: str, ports: dict[str, int]) -> Placement:
         """Reserve an address, ports and directories. Port 0 requests any free port."""
@@ -200,7 +179,7 @@ class LocalWorld(InterceptedWorld):
             data=data,
             log=self._settings.directory.absolute() / "logs" / f"{name}.log",
             address6=self._network.address6(name),
-            inspector=self._inspectors.get(name, ""),
+            inspector=self._private.inspector_of(name),
         )
         self._name_host(name, address, placement.address6, is_node=True)
         self._nodes[name] = LocalNode(
@@ -209,8 +188,8 @@ class LocalWorld(InterceptedWorld):
             self._settings.directory,
             self._require_free,
             self._watched_files(placement),
-            self._network.proxy_config(name),
-            self._files_of,
+            self._private,
+            self._connect,
         )
         return placement
 
@@ -230,9 +209,8 @@ class LocalWorld(InterceptedWorld):
         node = self._nodes.get(host)
         clock = [node.host_rules.clock()] if node is not None and node.host_rules.clocks else []
         record_sync = node.record_sync if node is not None and node.is_journaled else None
-        proxy = self._network.proxy_config(host)
-        root = await self._files_of(command.launch)
-        return await self._commands.run(host, command, clock, proxy, record_sync, root)
+        proxy = await self._connect(host, command.launch)
+        return await self._commands.run(host, command, clock, proxy, record_sync)
 
     def reserve_addresses(self, hosts: Sequence[str]) -> None:
         """See `SharesSetups`."""
@@ -244,13 +222,12 @@ class LocalWorld(InterceptedWorld):
         """See `SharesSetups`."""
         from planc_runtime.optional.backends.local.setups.shared_runner import SharedRunner
 
-        assert self._sandbox is not None
         has_left_process = self._commands.has_left_process
         await SharedRunner(
             setup,
             self._settings,
             self._nodes,
-            self._sandbox,
+            self._private.view,
             self.calls,
             has_left_process,
             self._until_end,
@@ -449,8 +426,8 @@ class LocalWorld(InterceptedWorld):
             self._network.close()
             self._close_watches()
             self._until_end.close()
-            if self._sandbox is not None:
-                self._sandbox.close()
+            self._routes.close()
+            self._private.close()
             node_coverage.tidy(self._settings.directory)
             shutil.rmtree(self._settings.directory / JOURNALS, ignore_errors=True)
             _remove_empty(self._settings.directory / "logs" / _SUPERVISOR_LOG)

@@ -8,7 +8,7 @@ import contextvars
 import socket
 from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import Protocol
+from typing import Any, Protocol
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Settings
@@ -40,7 +40,7 @@ class Network(Protocol):
     def address6(self, name: str) -> str | None:
         """Return a host's IPv6 address, if it has one."""
 
-    def proxy_config(self, name: str) -> dict[str, str] | None:
+    def proxy_config(self, name: str) -> dict[str, Any] | None:
         """Return the proxy configuration of a node, or None if its connections are not proxied."""
 
     def open_socket_channel(self) -> int | None:

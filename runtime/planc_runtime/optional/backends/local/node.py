@@ -21,6 +21,7 @@ from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
+from planc_runtime.optional.backends.local.private_project import PrivateProject
 from planc_runtime.optional.linux.coverage_snapshot.node_recorder import NodeRecorder
 from planc_runtime.optional.linux.coverage_snapshot.snapshot import TIMEOUT as SAVE_TIMEOUT
 from planc_runtime.optional.linux.coverage_snapshot.snapshot import save_processes
@@ -44,8 +45,8 @@ class LocalNode:
         directory: Path,
         require_free: Callable[[Placement], None],
         files: dict[str, Any] | None,
-        proxy: dict[str, str] | None,
-        files_of: Callable[[Launch], Awaitable[Path]],
+        private: PrivateProject,
+        connect: Callable[[str, Launch], Awaitable[dict[str, Any] | None]],
     ) -> None:
         self._placement = placement
         self.log = LocalLog(placement)
@@ -54,8 +55,8 @@ class LocalNode:
         self._directory = directory
         self._require_free = require_free
         self._files = files
-        self._proxy = proxy
-        self._files_of = files_of
+        self._private = private
+        self._connect = connect
         self.incarnations: list[Incarnation] = []
         self._incarnation: Incarnation | None = None
         self._policy = StopPolicy()
@@ -111,9 +112,10 @@ class LocalNode:
         async with self._starting:
             if self.incarnation is not None:
                 return skipped(f"{self._placement.name} is already running", pid=self._pid())
-            argv = self._prepare(launch, await self._files_of(launch))
+            proxy = await self._connect(self._placement.name, launch)
+            argv = self._prepare(self._private.launch(launch))
             started_at = time.monotonic()
-            self._incarnation = await self._begin(launch, argv)
+            self._incarnation = await self._begin(launch, argv, proxy)
             took = (time.monotonic() - started_at) * 1000
         self.incarnations.append(self._incarnation)
         self._incarnation.ended.add_done_callback(self._record_end)
@@ -121,21 +123,23 @@ class LocalNode:
         self._requested_state, self.pauses = NodeState.CRASHED, 0
         return installed(f"pid {self._pid()} runs after {took:.0f} ms", pid=self._pid(), argv=argv)
 
-    def _prepare(self, launch: Launch, root: Path) -> list[str]:
+    def _prepare(self, launch: Launch) -> list[str]:
         """Check the preconditions of a start, write the files, and return the arguments."""
         place = self._placement
-        argv = command_line.command(launch, place, root)
+        argv = command_line.command(launch, place, self._private.root)
         if launch.stop.signal not in signal.Signals.__members__:
             raise CannotRun(f"the stop signal {launch.stop.signal!r} does not exist")
         self._require_free(place)
         write_files(launch, place)
-        return argv
+        return [self._private.text(argv[0]), *argv[1:]]
 
-    async def _begin(self, launch: Launch, argv: list[str]) -> Incarnation:
-        place = self._placement
+    async def _begin(
+        self, launch: Launch, argv: list[str], proxy: dict[str, Any] | None
+    ) -> Incarnation:
+        place, private = self._placement, self._private.launch(launch)
         key = f"{place.name}#{len(self.incarnations) + 1}"
-        env = command_line.environment(launch, self._directory)
-        folder = launch.cwd or place.data
+        env = self._private.variables(command_line.environment(private, self._directory))
+        folder = private.cwd or place.data
         if launch.coverage:
             self._coverage = self._coverage or NodeRecorder(
                 node_coverage.folder_of(self._directory, place.name),
@@ -151,8 +155,9 @@ class LocalNode:
                 self.log.path,
                 launch.coverage,
                 self.host_rules.states(),
-                self._files and {**self._files, "shared": self._shared_folders(launch)},
-                self._proxy,
+                self._files and {**self._files, "shared": self._shared_folders(private)},
+                proxy,
+                view=self._private.view is not None,
                 sandbox=launch.sandbox is not None,
             )
         except CannotRun as error:
@@ -161,7 +166,7 @@ class LocalNode:
     def _shared_folders(self, launch: Launch) -> list[str]:
         """Return the folders in which a node may keep data, although they are not its disk."""
         if launch.sandbox is not None:
-            return ["/", os.path.realpath(launch.sandbox.project)]
+            return ["/", os.path.realpath(self._private.text(str(launch.sandbox.project)))]
         return [os.path.realpath(each) for each in (*launch.path, launch.cwd) if each]
 
     async def stop(self) -> Evidence:

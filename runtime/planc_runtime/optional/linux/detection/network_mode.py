@@ -33,12 +33,14 @@ _TIMEOUT = 60.0
 """Timeout of a probe in seconds. It takes about 0.1 s unless the host is overloaded."""
 _IMPAIRMENTS = ("slow", "drop", "duplicate", "reorder", "corrupt", "limit", "cut_mid_reply")
 """The capabilities that the switch provides."""
+FILE_VIEW = "file_view"
+"""The capability to give nodes a view of the files. Without it, they get a copy of the project."""
 NETWORK_CAPABILITIES = frozenset(
     {"partition", "refuse", "cut", "cut_silently", "on_port", *_IMPAIRMENTS}
-    | {"fail_names", "move_name", "retransmit", "ipv6", "multicast", "sandbox"}
+    | {"fail_names", "move_name", "retransmit", "ipv6", "multicast", FILE_VIEW}
 )
 """All capabilities that depend on the network mode."""
-_KERNEL_FEATURES = frozenset({"retransmit", "ipv6", "sandbox"})
+_KERNEL_FEATURES = frozenset({"retransmit", "ipv6", FILE_VIEW})
 """The capabilities that a user namespace lacks too if root lacks them."""
 
 PROXY_CAPABILITIES = frozenset({"partition", "slow", "limit", "refuse", "cut"})
@@ -52,7 +54,7 @@ _PROXY_LIMITS = {
     "ipv6": "the addresses in 127.0.0.0/8 are IPv4 only",
     "multicast": "all nodes share one interface and its multicast groups",
     "retransmit": "the setting is global to this host, so planc does not change it",
-    "sandbox": "nodes share the files and the network of this host",
+    FILE_VIEW: "there are no namespaces, so nodes run in a copy of the project",
 }
 _SHARED = "all nodes share the network of this host"
 

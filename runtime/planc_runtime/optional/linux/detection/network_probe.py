@@ -48,7 +48,7 @@ def _try(mode: str) -> dict[str, Any]:
         "retransmit": lambda: bridge.limit_backoff(CLIENT, 1.0),
         "slow": trials.slow,
         "cut_mid_reply": trials.cut_mid_reply,
-        "sandbox": overlay.probe,
+        "file_view": overlay.probe,
     }
     missing: dict[str, str] = {}
     for capability, step in steps.items():

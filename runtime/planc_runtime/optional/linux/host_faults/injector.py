@@ -120,11 +120,13 @@ class HostFaultInjector:
         assert self._broker is not None
         command_syncs.report_syncs(self._broker, record)
 
-    def use_proxy(self, prefix: str, address: str) -> None:
-        """Route the node's connections through the proxy of an address range."""
+    def use_proxy(
+        self, prefix: str, address: str, localhost: Iterable[tuple[int, str]] | None = None
+    ) -> None:
+        """Route the node's connections through the proxy of an address range; see `Redirector`."""
         assert self._broker is not None
         resolver = RouteResolver(prefix, address)
-        Redirector(self._broker, resolver)
+        Redirector(self._broker, resolver, None if localhost is None else dict(localhost))
         if self._steps is not None:
             self._steps.route_by(resolver.destination)
 

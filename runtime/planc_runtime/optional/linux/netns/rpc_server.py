@@ -20,6 +20,7 @@ from typing import Any, NamedTuple
 from planc_runtime.interfaces.name_table import NameTable
 from planc_runtime.optional.linux.netns import dns_server, hosts_files, namespaces, tcp_reset
 from planc_runtime.optional.linux.netns.bridge import INTERFACE, Bridge, Pair
+from planc_runtime.optional.linux.netns.file_view import builder
 from planc_runtime.optional.linux.netns.native_socket_redirection import NativeSocketHandler
 from planc_runtime.optional.linux.netns.port_filter import Entry, PortFilter
 from planc_runtime.optional.linux.netns.probe_socket import open_probe_socket
@@ -71,6 +72,7 @@ class NetnsServer:
         self._dns_sockets: dict[int, tuple[str, socket.socket]] = {}
         """The DNS socket of each host with the host's name, by descriptor."""
         self._name_servers: set[str] = set()
+        self._view: builder.FileView | None = None
         self.sandbox: int | None = None
         """The process that holds the namespaces of sandboxed nodes."""
 
@@ -122,19 +124,21 @@ class NetnsServer:
                 os.close(descriptor)
         return True
 
-    def enter_host(self, name: str, *, sandbox: bool = False) -> None:
+    def enter_host(self, name: str, *, view: bool = False, sandbox: bool = False) -> None:
         """Move this process, a node supervisor that is about to start its node, to the node's
         host. In a sandbox, a child process returns instead.
         """
         host = self._bridge.hosts[name]
         namespaces.enter(host.network, namespaces.NEWNET)
         namespaces.set_hostname(name)
-        if sandbox:
+        if sandbox and self.sandbox is not None:
             from planc_runtime.optional.linux.netns import sandbox_holder
 
-            assert self.sandbox is not None
             sandbox_holder.enter(self.sandbox)
         else:
+            if view:
+                assert self._view is not None
+                self._view.enter()
             namespaces.private_mounts()
         self._names.show(name)
 
@@ -178,16 +182,17 @@ class NetnsServer:
         self._dns_sockets[listener.fileno()] = (name, listener)
         self.channel.register(listener, select.EPOLLIN)
 
-    def _do_create_sandbox(
-        self, store: str, real: str, project: str, withheld: str | None
-    ) -> WithDescriptors:
-        from planc_runtime.optional.linux.netns import sandbox_holder
-        from planc_runtime.optional.linux.netns.file_view import builder
+    def _do_create_view(self, store: str, real: str, project: str) -> WithDescriptors:
+        view = self._view = builder.create(store, real, project)
+        return WithDescriptors(view.layers, [view.root, view.store])
 
-        view = builder.create(store, real, project)
-        holder = sandbox_holder.start(view.namespace, project, real, withheld)
+    def _do_create_sandbox(self, real: str, project: str, withheld: str | None) -> object:
+        from planc_runtime.optional.linux.netns import sandbox_holder
+
+        assert self._view is not None
+        holder = sandbox_holder.start(self._view, project, real, withheld)
         self.sandbox = holder.pid
-        return WithDescriptors((view.layers, holder), [view.root, view.store])
+        return holder
 
     def _do_forward_localhost(self, name: str, targets: list[tuple[int, str]]) -> None:
         from planc_runtime.optional.linux.netns import localhost_forwarding

@@ -1,4 +1,4 @@
-"""The first process of a sandbox, which holds its mount, PID and IPC namespaces.
+"""The first process of a sandbox, which holds its mount and PID namespaces.
 
 A program in the sandbox has no number for a process outside it. A start script that runs
 `kill $(cat server.pid)` or `pkill node` therefore finds nothing of the developer's. A seccomp
@@ -19,12 +19,13 @@ from typing import NoReturn
 from planc_host.system_calls.parent_death import die_with_parent
 from planc_runtime.interfaces.sandboxes import SandboxHolder
 from planc_runtime.optional.linux.netns import namespaces
+from planc_runtime.optional.linux.netns.file_view.builder import FileView
 from planc_runtime.optional.linux.netns.file_view.changes import Change
 from planc_runtime.optional.linux.netns.file_view.withheld import WithheldChanges, restore
 from planc_runtime.optional.linux.process import libc
 
 
-def start(view: int, project: str, real: str, withheld: str | None) -> SandboxHolder:
+def start(view: FileView, project: str, real: str, withheld: str | None) -> SandboxHolder:
     """Start the holder of a view, which gets the changes in the store `withheld`. Raises OSError.
 
     `real` is the folder that the view shares with the host, which gets none of them.
@@ -61,7 +62,7 @@ def _pid_namespace_gap() -> str:
         code = errno.EINTR
         try:
             namespaces.private_mounts()
-            namespaces.unshare(namespaces.NEWPID | namespaces.NEWIPC)
+            namespaces.unshare(namespaces.NEWPID)
             if first := os.fork():
                 os._exit(libc.shell_status(os.waitpid(first, 0)[1]))
             namespaces.mount_proc()
@@ -74,7 +75,7 @@ def _pid_namespace_gap() -> str:
     return os.strerror(code) if code else ""
 
 
-def _start(view: int, changes: list[Change], *, hides_processes: bool) -> int:
+def _start(view: FileView, changes: list[Change], *, hides_processes: bool) -> int:
     creator = libc.watch_process(os.getpid())
     reading, writing = os.pipe()
     if not (child := os.fork()):
@@ -90,14 +91,14 @@ def _start(view: int, changes: list[Change], *, hides_processes: bool) -> int:
 
 
 def _hold(
-    view: int, changes: list[Change], hides_processes: bool, creator: int, reply: int
+    view: FileView, changes: list[Change], hides_processes: bool, creator: int, reply: int
 ) -> NoReturn:
     try:
-        libc.close_all_but(view, creator, reply)
-        namespaces.enter(view, namespaces.NEWNS)
+        view.enter()
+        libc.close_all_but(creator, reply)
         namespaces.private_mounts()
         if hides_processes:
-            namespaces.unshare(namespaces.NEWPID | namespaces.NEWIPC)
+            namespaces.unshare(namespaces.NEWPID)
         if os.fork():
             os._exit(0)
         outer_pid = os.readlink("/proc/self")

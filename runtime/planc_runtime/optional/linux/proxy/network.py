@@ -12,6 +12,7 @@ import subprocess
 import sys
 from collections.abc import Callable, Mapping
 from pathlib import Path
+from typing import Any
 
 from planc_runtime.interfaces.backend import PROGRAM_PREFIX
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
@@ -50,6 +51,8 @@ class RedirectNetwork:
         self.capabilities = mode.capabilities
         self.missing: Mapping[str, str] = mode.missing
         self.rules = ActiveLinkRules()
+        self.localhost: dict[str, Mapping[int, str]] = {}
+        """For each node with `sandbox`, the address to which each port of its localhost leads."""
         self._address_range = address_range
         self._addresses: dict[str, str] = {}
         self._resolvers: dict[str, RouteResolver] = {}
@@ -94,8 +97,10 @@ class RedirectNetwork:
             return None
         return f"the proxy process (pid {self._process.pid}) was terminated externally"
 
-    def proxy_config(self, name: str) -> dict[str, str] | None:
-        return {"prefix": self._address_range.prefix, "address": self._addresses[name]}
+    def proxy_config(self, name: str) -> dict[str, Any] | None:
+        config = {"prefix": self._address_range.prefix, "address": self._addresses[name]}
+        routes = self.localhost.get(name)
+        return config if routes is None else {**config, "localhost": [*routes.items()]}
 
     def number(self, name: str) -> int:
         return number_of(self._addresses[name])

@@ -14,6 +14,7 @@ _FAMILY = slice(0, 2)
 _PORT = slice(2, 4)
 _V4, _V6 = slice(4, 8), slice(8, 24)
 _MAPPED = bytes(10) + b"\xff\xff"
+_LOCALHOST6 = bytes(15) + b"\1"
 REWRITE_OFFSET = 2
 """The offset at which the result of `encode` is written, after the address family."""
 
@@ -41,6 +42,14 @@ def read(raw: bytes) -> Endpoint | None:
     if address.startswith(_MAPPED):
         return Endpoint(socket.inet_ntoa(address[12:]), port, True)
     return None
+
+
+def localhost_port(raw: bytes) -> int:
+    """Return the port in a sockaddr for 127.0.0.1 or ::1, and 0 for any other."""
+    if (named := read(raw)) is not None:
+        return named.port if named.address == "127.0.0.1" else 0
+    is_ipv6 = int.from_bytes(raw[_FAMILY], "little") == socket.AF_INET6
+    return int.from_bytes(raw[_PORT], "big") if is_ipv6 and raw[_V6] == _LOCALHOST6 else 0
 
 
 def encode(raw: bytes, address: str, port: int) -> bytes:

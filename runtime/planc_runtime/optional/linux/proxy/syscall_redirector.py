@@ -11,7 +11,7 @@ from __future__ import annotations
 import errno
 import socket
 import struct
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 
 from planc_runtime.optional.linux.proxy import sockaddr
 from planc_runtime.optional.linux.proxy.listener_lookup import is_listening
@@ -29,9 +29,19 @@ _MESSAGE = struct.Struct("=QI4xQQ")
 
 
 class Redirector:
-    """The handlers for one incarnation, which run in its node supervisor's loop."""
+    """The handlers for one incarnation, which run in its node supervisor's loop.
 
-    def __init__(self, broker: SyscallBroker, resolver: RouteResolver) -> None:
+    A node with `sandbox` has `localhost`, the address to which each of its ports leads. Its other
+    ports lead to the node itself, and never to a server of the developer.
+    """
+
+    def __init__(
+        self,
+        broker: SyscallBroker,
+        resolver: RouteResolver,
+        localhost: Mapping[int, str] | None = None,
+    ) -> None:
+        self._localhost = localhost
         self._broker = broker
         self._resolver = resolver
         self.proxied = 0
@@ -60,6 +70,13 @@ class Redirector:
         raw = read_address(call)
         named = sockaddr.read(raw)
         resolver = self._resolver
+        if (
+            self._localhost is not None
+            and (port := sockaddr.localhost_port(raw))
+            and self._is_stream(call)
+        ):
+            named = sockaddr.Endpoint(self._localhost.get(port, resolver.own), port, False)
+            rewrite(self._broker, call, sockaddr.encode(raw, named.address, port))
         if named is None or named.port == 0:
             pass
         elif named.address == _LOCALHOST and is_listening(resolver.own, named.port):

@@ -70,7 +70,7 @@ def _detach() -> None:
 
 def _in_new_sandbox(request: SandboxRequest) -> int:
     mode, project = network_mode.select(), os.getcwd()
-    if reason := mode.missing.get("sandbox"):
+    if reason := mode.missing.get(network_mode.FILE_VIEW):
         raise CannotRun(reason)
     if mode.name == USERNS:
         namespaces.enter_user_namespace()
@@ -87,7 +87,7 @@ def _in_new_sandbox(request: SandboxRequest) -> int:
             ChangeReader(layers, ignored),
             BuildOutputs(project, request.withholds_in),
         )
-        holder = sandbox_holder.start(view.namespace, project, scratch, request.begins_with)
+        holder = sandbox_holder.start(view, project, scratch, request.begins_with)
         gateway = Gateway()
         if not request.argv:
             print(json.dumps(Gaps(processes=holder.gap)))

@@ -155,6 +155,7 @@ class SupervisorClient:
         proxy: Message | None = None,
         errors: Path | None = None,
         auxiliary: bool = False,
+        view: bool = False,
         sandbox: bool = False,
     ) -> Incarnation:
         """Start a program under its own node supervisor, with the given host faults active.
@@ -162,8 +163,8 @@ class SupervisorClient:
         `files` selects the calls to intercept (see `HostFaultInjector.watch`), and `proxy`
         configures the proxy, if any (see `HostFaultInjector.use_proxy`). Standard error goes to
         `errors`, or else to the log. An `auxiliary` program is not a node, and its syncs are
-        intercepted only if `files` has "command_syncs". With `sandbox`, the program runs in the
-        view of the files that the netns server has created.
+        intercepted only if `files` has "command_syncs". With `view`, the program runs in the
+        view of the files that the netns server has created. `sandbox` is the service's setting.
 
         Raises CannotRun with the failed step if the exec does not succeed.
         """
@@ -189,9 +190,10 @@ class SupervisorClient:
             proxy=proxy,
             errors=None if errors is None else str(errors),
             auxiliary=auxiliary,
+            view=view,
             sandbox=sandbox,
-            # A sandbox has its own copy of every file.
-            seat=None if sandbox else self.seat,
+            # No neighbour sees what a program does in a view.
+            seat=None if view else self.seat,
             descriptors=None if auxiliary else original_descriptor_limit(),
         )
         try:

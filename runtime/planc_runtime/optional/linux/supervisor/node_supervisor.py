@@ -135,7 +135,7 @@ class NodeSupervisor:
                 self._injector.report_syncs(self._report_sync)
             if start.get("proxy") is not None:
                 self._injector.use_proxy(**start["proxy"])
-            if start.get("sandbox"):
+            elif _widens_binds(start):
                 self._injector.widen_loopback_binds()
             if start.get("seat"):
                 self._guard(start["seat"], env, for_faults)
@@ -305,5 +305,10 @@ def _intercepted_calls(start: Message) -> tuple[SyscallRule, ...]:
     if not start.get("listen", False):
         return ()
     files = syscall_sets.calls_for(start.get("files"))
-    files += syscall_sets.BINDS if start.get("sandbox") else ()
+    files += syscall_sets.BINDS if _widens_binds(start) else ()
     return files + (() if start.get("proxy") is None else syscall_sets.CONNECTIONS)
+
+
+def _widens_binds(start: Message) -> bool:
+    """On the network of this host, that would open a development server to other hosts."""
+    return bool(start.get("sandbox") and start.get("has_own_network"))

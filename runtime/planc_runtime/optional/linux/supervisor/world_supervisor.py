@@ -122,6 +122,7 @@ class Supervisor:
             return
         if pid == 0:
             message["listen"] = "slow_disk" in self._probe_result.capabilities
+            message["has_own_network"] = self._server is not None
             _supervise_node(message, child_socket, self._inherited, self._server)
         child_socket.close()
         connection = _NodeConnection(message["key"], pid, parent_socket)
@@ -179,7 +180,8 @@ def _send(channel: socket.socket, message: Message) -> None:
 def _enter_host(server: NetnsServer, message: Message, channel: socket.socket) -> bool:
     """Move this node supervisor to its node's host. Report a failure and return False."""
     try:
-        server.enter_host(message["key"].rpartition("#")[0], sandbox=message["sandbox"])
+        host = message["key"].rpartition("#")[0]
+        server.enter_host(host, view=message["view"], sandbox=message["sandbox"])
     except OSError as error:
         reason = f"cannot enter its host: {error.filename or 'setns'}: {error.strerror}"
         _send(channel, {"key": message["key"], "event": "refused", "reason": reason})

@@ -83,6 +83,9 @@ class AccessObserver:
         if leaves_processes:
             self._object("leaves a process running")
         self._report["created"] = sorted(self._created)
+        # Only this process sees the same files as the command.
+        for path in filter(os.path.lexists, self._report["created"]):
+            self._object(f"creates {path}, which is outside the node's directory")
         self._report["was_interrupted"] |= self._broker.has_answered_too_late
         self._broker.gate = self._next_gate
         try:

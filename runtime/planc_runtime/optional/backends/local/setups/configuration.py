@@ -32,6 +32,8 @@ class Configuration:
     """The scenario's directory."""
     hosts: str
     """The content of the node's /etc/hosts, if that is not the host's."""
+    root: Path = Path("/")
+    """The path through which this process reads the files that the command sees."""
 
     @property
     def data(self) -> Path:

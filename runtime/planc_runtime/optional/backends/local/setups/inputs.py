@@ -28,6 +28,26 @@ def of_listing(path: str) -> str:
     return hashlib.sha256(ascii(names).encode()).hexdigest()
 
 
+def differs_in_view(path: str, root: str, *, is_listed: bool = False) -> bool:
+    """Return whether a node has changed a file or a listing in the view below `root`."""
+    resolved = os.path.realpath(path)
+    if is_listed:
+        return of_listing(resolved) != of_listing(root + resolved)
+    named = os.path.join(os.path.realpath(os.path.dirname(path)), os.path.basename(path))
+    return any(_version(each) != _version(root + each) for each in {named, resolved})
+
+
+def _version(path: str) -> tuple[int, ...]:
+    """Describe a file by what stays the same through an overlay."""
+    try:
+        status = os.lstat(path)
+    except OSError:
+        return ()
+    if stat.S_ISREG(status.st_mode):
+        return status.st_mode, status.st_size, status.st_mtime_ns
+    return stat.S_IFMT(status.st_mode), status.st_size * stat.S_ISLNK(status.st_mode)
+
+
 def has_changed(path: str, since: float, *, is_listed: bool = False) -> bool:
     """Return whether a file, a link or a listed directory was changed after a time of day."""
     try:

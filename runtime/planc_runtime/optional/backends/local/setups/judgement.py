@@ -39,6 +39,15 @@ def is_current(record: Record, config: Configuration, now: float) -> bool:
         and record.context.items() <= config.context.items()
         and all(inputs.of_file(path) == then for path, then in record.inputs.items())
         and all(inputs.of_listing(path) == then for path, then in record.listings.items())
+        and not _changed_by_nodes(record.inputs, record.listings, config)
+    )
+
+
+def _changed_by_nodes(files: Iterable[str], listings: Iterable[str], config: Configuration) -> bool:
+    """The fingerprints describe the real files, which are not what a command finds after that."""
+    root = str(config.root).rstrip("/")
+    return any(inputs.differs_in_view(path, root) for path in files) or any(
+        inputs.differs_in_view(path, root, is_listed=True) for path in listings
     )
 
 
@@ -56,10 +65,11 @@ def record_of(report: Report, config: Configuration, started: float, ended: floa
     }
     found = {path: inputs.of_file(path) for path in (*read, *report["created"])}
     listings = {path: inputs.of_listing(path) for path in set(report["listed"])}
-    objection = effect_of(report) or _unstable_input([*read, *listings], config)
+    objection = report["objection"] or _unstable_input([*read, *listings], config)
     if not objection and (
         any(was != os.path.exists(path) for path, was in read.items())
         or _has_changed(read, listings, started)
+        or _changed_by_nodes(read, listings, config)
     ):
         return None
     if objection:
@@ -86,13 +96,6 @@ def record_of(report: Report, config: Configuration, started: float, ended: floa
         context["hosts"] = config.context["hosts"]
     context = {} if objection else context
     return Record(started, ended, found, listings, context, config.seed, objection=objection)
-
-
-def effect_of(report: Report) -> str:
-    """Return an objection if the command has affected more than the node's directory."""
-    left = (path for path in report["created"] if os.path.lexists(path))
-    created = (f"creates {path}, which is outside the node's directory" for path in left)
-    return report["objection"] or next(created, "")
 
 
 def is_distorted(report: Report, status: int) -> bool:

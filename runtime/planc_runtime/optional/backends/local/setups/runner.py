@@ -162,7 +162,7 @@ class SetupRunner:
             status, report = await self._run_observed()
             has_failed = status != 0
             if report and judgement.is_distorted(report, status):
-                if judgement.effect_of(report):
+                if report["objection"]:
                     self._log("was disturbed by planc's observer, and cannot be repeated")
                 elif await in_thread(self._replace_directory, before.entries, pack):
                     self._log("began again, because planc's observer had disturbed it")

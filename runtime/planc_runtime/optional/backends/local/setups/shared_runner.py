@@ -23,8 +23,8 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch
 from planc_runtime.interfaces.setups import ReplayRole, SharedSetup
+from planc_runtime.optional.backends.local.file_view import LocalView
 from planc_runtime.optional.backends.local.node import LocalNode
-from planc_runtime.optional.backends.local.sandbox import LocalSandbox
 from planc_runtime.optional.backends.local.setups import packed_tree, view_changes
 from planc_runtime.optional.backends.local.setups.configuration import Configuration
 from planc_runtime.optional.backends.local.setups.judgement import MAX_RESULT
@@ -44,7 +44,7 @@ class SharedRunner:
     setup: SharedSetup
     settings: Settings
     nodes: Mapping[str, LocalNode]
-    sandbox: LocalSandbox
+    view: LocalView | None
     calls: Callable[[], list[tuple[str, str]] | None]
     has_left_process: Callable[[str], Awaitable[bool]]
     until_end: ExitStack
@@ -96,11 +96,18 @@ class SharedRunner:
         return self.setup.launch.info.data.parent.resolve()
 
     @property
+    def _view(self) -> LocalView:
+        assert self.view is not None
+        return self.view
+
+    @property
     def _project(self) -> Path:
         """The project as the sandbox shows it."""
-        return Path(f"{self.sandbox.root}{self.setup.steps[0].project.resolve()}")
+        return Path(f"{self._view.root}{self.setup.steps[0].project.resolve()}")
 
     def _obstacle(self) -> str:
+        if self.view is None:
+            return "this host does not let planc see which files it changes"
         if self.calls() is None:
             return "this host does not let planc see which nodes it calls"
         texts = " ".join([*self.setup.arguments, *self.setup.launch.env.values()])
@@ -131,7 +138,7 @@ class SharedRunner:
 
     async def _prepare(self, store: Store, key: str, scratch: Path) -> None:
         """Run the commands, and publish their result or the reason why there is none."""
-        changes = await in_thread(view_changes.ViewChanges, self.sandbox.layers)
+        changes = await in_thread(view_changes.ViewChanges, self._view.layers)
         # Another scenario may be the one that keeps this result for its replays.
         sources = await in_thread(sources_of, self.setup)
         with ExitStack() as stack:
@@ -197,7 +204,7 @@ class SharedRunner:
         hosts = [name for name in names if name in self.nodes]
         [view] = (copy / name for name in names if name not in hosts)
         try:
-            await in_thread(view_changes.repeat, view, self.sandbox.root)
+            await in_thread(view_changes.repeat, view, self._view.root)
             async with self._stopping([host for host in hosts if host != self.setup.host]):
                 for host in hosts:
                     (self._data / host).rename(view / f"old-{host}")

@@ -1,1 +1,1 @@
-"""The copy-on-write view of this host's files in which sandboxed nodes run."""
+"""The copy-on-write view of this host's files in which nodes run."""

@@ -21,7 +21,9 @@ from planc_runtime.optional.linux.netns.file_view.mount_table import MountTable,
 
 _OF_KERNEL = ("/proc", "/sys", "/dev")
 _SHARED_MEMORY = "/dev/shm"
-_DATA_FOLDERS = ("/var/tmp", "/var/lib", "/var/log", "/var/cache", "/var/www", "/usr/local/var")
+_DATA_FOLDERS = (
+    "/tmp", "/var/tmp", "/var/lib", "/var/log", "/var/cache", "/var/www", "/usr/local/var",
+)  # fmt: skip
 """Folders of root in which users commonly have files."""
 _MAX_COPY = 64 << 20
 _MAX_REPLY = 1 << 17
@@ -33,8 +35,15 @@ class FileView(NamedTuple):
     namespace: int
     root: int
     store: int
+    ipc: int
+    """System V objects outlive their programs as files do, so the view has its own."""
     layers: dict[str, str]
     """The folder with the changes below each mount point, relative to `store`."""
+
+    def enter(self) -> None:
+        """Move this process into the view. Raises OSError."""
+        namespaces.enter(self.ipc, namespaces.NEWIPC)
+        namespaces.enter(self.namespace, namespaces.NEWNS)
 
 
 def create(store: str, real: str, project: str, *, redirects: bool = True) -> FileView:
@@ -50,19 +59,20 @@ def create(store: str, real: str, project: str, *, redirects: bool = True) -> Fi
         with sender:
             if not (child := os.fork()):
                 _build_and_send(lambda: _Builder(store, real, needed, redirects).build(), sender)
-        reply, descriptors, _, _ = socket.recv_fds(receiver, _MAX_REPLY, 3)
+        reply, descriptors, _, _ = socket.recv_fds(receiver, _MAX_REPLY, 4)
     os.waitpid(child, 0)
     if not descriptors:
         raise OSError(*json.loads(reply or '[0, "its builder was terminated"]'))
-    namespace, root, kept = descriptors
-    return FileView(namespace, root, kept, json.loads(reply))
+    namespace, root, kept, ipc = descriptors
+    return FileView(namespace, root, kept, ipc, json.loads(reply))
 
 
 def _build_and_send(build: Callable[[], FileView], to: socket.socket) -> NoReturn:
     try:
         namespaces.private_mounts()
+        namespaces.unshare(namespaces.NEWIPC)
         view = build()
-        socket.send_fds(to, [json.dumps(view.layers).encode()], view[:3])
+        socket.send_fds(to, [json.dumps(view.layers).encode()], view[:4])
     except OSError as error:
         to.send(json.dumps([error.errno, error.strerror, error.filename]).encode())
     finally:
@@ -94,6 +104,7 @@ class _Builder:
             os.open("/proc/self/ns/mnt", os.O_RDONLY),
             os.open(self._root, os.O_PATH),
             os.open(self._store, os.O_PATH),
+            os.open("/proc/self/ns/ipc", os.O_RDONLY),
             self._layers,
         )
         namespaces.replace_root(self._root)

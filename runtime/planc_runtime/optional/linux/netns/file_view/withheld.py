@@ -20,6 +20,7 @@ from pathlib import Path
 
 from planc_host.atomic_files import discard, write_atomically
 from planc_host.output_folders import BUILD_OUTPUTS
+from planc_host.project_copy import ProjectCopy
 from planc_runtime.optional.linux.netns.file_view.changes import Change, fingerprint, is_folder
 
 _INDEX = "index.json"
@@ -118,8 +119,16 @@ def compiled_forms(path: str) -> list[str]:
     return glob.glob(glob.escape(f"{folder}/__pycache__/{name.removesuffix('.py')}") + ".*.pyc")
 
 
+def restore_in_copy(copy: ProjectCopy, name: str) -> None:
+    """Apply the stored changes that lie in the project to a copy of it. Raises OSError."""
+    with WithheldChanges(str(copy.project), name).reading() as changes:
+        moved = (Change(copy.relocated(each.path), each.source) for each in changes)
+        # A link may lead from the copy to real files.
+        restore([e for e in moved if Path(e.path).parent.resolve().is_relative_to(copy.root)])
+
+
 def restore(changes: Sequence[Change]) -> None:
-    """Apply stored changes. Only a process inside a view may call this. Raises OSError."""
+    """Apply stored changes. Their paths must not lead to real files. Raises OSError."""
     for each in changes:
         try:
             each.apply()

@@ -1,0 +1,128 @@
+"""A private copy of a project, in which programs run on a host that has no namespaces.
+
+Nothing hides the real project from them. They use the copy because their working directory, their
+arguments and their variables name it instead; see `ProjectCopy.relocated`.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import stat
+from collections.abc import Iterable, Mapping
+from contextlib import suppress
+from pathlib import Path
+
+from planc_host import project_environment
+from planc_host.output_folders import is_in_scenario_folder, is_private_folder, repository_of
+from planc_host.system_calls.processes import user_id
+
+_STATE = ".planc"
+_ENTRY_POINTS = ("*.pth", "__editable__*.py")
+"""The files in site-packages through which Python finds a project that is installed as editable."""
+
+
+class ProjectCopy:
+    """The copy is below the new folder `store`. Paths below the folders `kept` stay as they are."""
+
+    def __init__(self, project: Path, store: Path, kept: Iterable[Path] = ()) -> None:
+        self.project, store = project.resolve(), store.resolve()
+        self._top = repository_of(self.project)
+        self.root = store / self._top.name / self.project.relative_to(self._top)
+        own = (store, project / _STATE, *kept)
+        self._kept = {form for each in own for form in _spellings(each)}
+        self._targets = dict.fromkeys(_spellings(project), str(self.root))
+        self._targets |= {each: each for each in self._kept}
+        paths = "|".join(map(re.escape, sorted(self._targets, key=len, reverse=True)))
+        self._paths = re.compile(rf"(?:{paths})(?![\w.-])")
+
+    def make(self) -> None:
+        """Copy the project as it is now. Raises OSError."""
+        self.root.parent.mkdir(parents=True, exist_ok=True)
+        self._copy_folder(str(self.project), str(self.root))
+        self._link_rest_of_repository()
+
+    def relocated(self, text: str) -> str:
+        """Return a text in which each path of the project is that of the copy."""
+        return self._paths.sub(lambda found: self._targets[found[0]], text)
+
+    def relocated_path(self, path: Path) -> Path:
+        return Path(self.relocated(str(path)))
+
+    def relocated_values(self, texts: Mapping[str, str]) -> dict[str, str]:
+        return {name: self.relocated(text) for name, text in texts.items()}
+
+    def is_left_out(self, folder: str) -> bool:
+        """Return whether a folder of the project is planc's own, and so is not copied."""
+        path = Path(folder)
+        return folder in self._kept or is_private_folder(path) or is_in_scenario_folder(path)
+
+    def _copy_folder(self, source: str, target: str) -> None:
+        with os.scandir(source) as listing:
+            entries = list(listing)
+        os.mkdir(target)
+        for entry in entries:
+            # A node could not read such a file either.
+            with suppress(FileNotFoundError, PermissionError):
+                self._copy_entry(entry, os.path.join(target, entry.name))
+        if any(entry.name == "pyvenv.cfg" for entry in entries):
+            self._relocate_environment(Path(target))
+        _imitate(target, os.stat(source))
+
+    def _copy_entry(self, entry: os.DirEntry[str], target: str) -> None:
+        """Sockets and pipes are left out, because they lead to the developer's own programs."""
+        if entry.is_symlink():
+            os.symlink(self._link_target(entry.path), target)
+        elif entry.is_file():
+            shutil.copyfile(entry.path, target)
+            _imitate(target, entry.stat())
+        elif entry.is_dir() and not self.is_left_out(entry.path):
+            self._copy_folder(entry.path, target)
+
+    def _link_target(self, link: str) -> str:
+        """A link into the project leads into the copy, and any other leads where it did."""
+        text = os.readlink(link)
+        target = Path(os.path.normpath(os.path.join(os.path.dirname(link), text)))
+        if not os.path.isabs(text) and target.is_relative_to(self.project):
+            return text
+        return self.relocated(os.path.realpath(link))
+
+    def _relocate_environment(self, environment: Path) -> None:
+        """Make a virtual environment run its own interpreter, and import the copy's modules."""
+        files = list(project_environment.scripts(environment).glob("*"))
+        for site in project_environment.site_packages(environment):
+            files += (file for pattern in _ENTRY_POINTS for file in site.glob(pattern))
+        for file in files:
+            with suppress(PermissionError):
+                if file.is_file() and not file.is_symlink():
+                    self._relocate_text(file)
+
+    def _relocate_text(self, file: Path) -> None:
+        with file.open("rb") as stream:
+            if b"\0" in stream.read(1024):
+                return
+        text = os.fsdecode(file.read_bytes())
+        if (relocated := self.relocated(text)) != text:
+            file.write_bytes(os.fsencode(relocated))
+
+    def _link_rest_of_repository(self) -> None:
+        """Keep a path such as `../shared` working in a project that is part of a repository."""
+        real, copy = self.project, self.root
+        while real != self._top:
+            for name in set(os.listdir(real.parent)) - {real.name}:
+                (copy.parent / name).symlink_to(real.parent / name)
+            real, copy = real.parent, copy.parent
+
+
+def _spellings(path: Path) -> tuple[str, str]:
+    return os.path.abspath(path), os.path.realpath(path)
+
+
+def _imitate(path: str, original: os.stat_result) -> None:
+    """Builds and bytecode depend on the times, and a service's `user` on the owner."""
+    if user_id() == 0:
+        with suppress(OSError):
+            os.chown(path, original.st_uid, original.st_gid)
+    os.chmod(path, stat.S_IMODE(original.st_mode))
+    os.utime(path, ns=(original.st_atime_ns, original.st_mtime_ns))
