@@ -10,7 +10,7 @@ import os
 import re
 import shutil
 import stat
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
 
@@ -19,6 +19,7 @@ from planc_host.output_folders import is_in_scenario_folder, is_private_folder, 
 from planc_host.system_calls.processes import user_id
 
 _STATE = ".planc"
+_ENVIRONMENTS = ("*/pyvenv.cfg", "*/*/pyvenv.cfg", "*/*/*/pyvenv.cfg")
 _ENTRY_POINTS = ("*.pth", "__editable__*.py")
 """The files in site-packages through which Python finds a project that is installed as editable."""
 
@@ -42,6 +43,7 @@ class ProjectCopy:
         self.root.parent.mkdir(parents=True, exist_ok=True)
         self._copy_folder(str(self.project), str(self.root))
         self._link_rest_of_repository()
+        self.rewrite_environments(self.relocated)
 
     def relocated(self, text: str) -> str:
         """Return a text in which each path of the project is that of the copy."""
@@ -53,7 +55,18 @@ class ProjectCopy:
     def relocated_values(self, texts: Mapping[str, str]) -> dict[str, str]:
         return {name: self.relocated(text) for name, text in texts.items()}
 
-    def is_left_out(self, folder: str) -> bool:
+    def rewrite_environments(self, rewrite: Callable[[str], str]) -> None:
+        """Change the paths by which the copy's virtual environments find Python and the project."""
+        for marker in (each for pattern in _ENVIRONMENTS for each in self.root.glob(pattern)):
+            files = list(project_environment.scripts(marker.parent).glob("*"))
+            for site in project_environment.site_packages(marker.parent):
+                files += (file for pattern in _ENTRY_POINTS for file in site.glob(pattern))
+            for file in files:
+                # A link may lead to a real file.
+                if file.is_file() and file.resolve().is_relative_to(self.root):
+                    _rewrite_text(file, rewrite)
+
+    def _is_left_out(self, folder: str) -> bool:
         """Return whether a folder of the project is planc's own, and so is not copied."""
         path = Path(folder)
         return folder in self._kept or is_private_folder(path) or is_in_scenario_folder(path)
@@ -66,8 +79,6 @@ class ProjectCopy:
             # A node could not read such a file either.
             with suppress(FileNotFoundError, PermissionError):
                 self._copy_entry(entry, os.path.join(target, entry.name))
-        if any(entry.name == "pyvenv.cfg" for entry in entries):
-            self._relocate_environment(Path(target))
         _imitate(target, os.stat(source))
 
     def _copy_entry(self, entry: os.DirEntry[str], target: str) -> None:
@@ -77,7 +88,7 @@ class ProjectCopy:
         elif entry.is_file():
             shutil.copyfile(entry.path, target)
             _imitate(target, entry.stat())
-        elif entry.is_dir() and not self.is_left_out(entry.path):
+        elif entry.is_dir() and not self._is_left_out(entry.path):
             self._copy_folder(entry.path, target)
 
     def _link_target(self, link: str) -> str:
@@ -87,24 +98,6 @@ class ProjectCopy:
         if not os.path.isabs(text) and target.is_relative_to(self.project):
             return text
         return self.relocated(os.path.realpath(link))
-
-    def _relocate_environment(self, environment: Path) -> None:
-        """Make a virtual environment run its own interpreter, and import the copy's modules."""
-        files = list(project_environment.scripts(environment).glob("*"))
-        for site in project_environment.site_packages(environment):
-            files += (file for pattern in _ENTRY_POINTS for file in site.glob(pattern))
-        for file in files:
-            with suppress(PermissionError):
-                if file.is_file() and not file.is_symlink():
-                    self._relocate_text(file)
-
-    def _relocate_text(self, file: Path) -> None:
-        with file.open("rb") as stream:
-            if b"\0" in stream.read(1024):
-                return
-        text = os.fsdecode(file.read_bytes())
-        if (relocated := self.relocated(text)) != text:
-            file.write_bytes(os.fsencode(relocated))
 
     def _link_rest_of_repository(self) -> None:
         """Keep a path such as `../shared` working in a project that is part of a repository."""
@@ -117,6 +110,16 @@ class ProjectCopy:
 
 def _spellings(path: Path) -> tuple[str, str]:
     return os.path.abspath(path), os.path.realpath(path)
+
+
+def _rewrite_text(file: Path, rewrite: Callable[[str], str]) -> None:
+    with suppress(PermissionError):
+        with file.open("rb") as stream:
+            if b"\0" in stream.read(1024):
+                return
+        text = os.fsdecode(file.read_bytes())
+        if (rewritten := rewrite(text)) != text:
+            file.write_bytes(os.fsencode(rewritten))
 
 
 def _imitate(path: str, original: os.stat_result) -> None:

@@ -52,6 +52,8 @@ class SandboxRequest:
     """The name of the store of withheld changes that the new sandbox shows."""
     withholds_in: str = "commands/unnamed"
     """For a build, the name of the store that gets its withheld changes."""
+    in_copy: bool = False
+    """True for a build on a host that lacks the sandbox; see `Gaps`."""
 
     def variables(self) -> Mapping[str, str]:
         return {VARIABLE: json.dumps(asdict(self))}
@@ -63,12 +65,13 @@ class Gaps(NamedTuple):
     sandbox: str = ""
     processes: str = ""
 
-    def warning(self, subject: str) -> str:
+    def warning(self, subject: str, *, has_copy: bool = True) -> str:
         """Say what `subject`, such as "the build", could harm. It is empty if there is no gap."""
         if self.sandbox:
+            files = "files outside the project" if has_copy else "your real files"
             return (
-                f"{subject} runs without a sandbox ({self.sandbox}), so it can change your real "
-                "files, reach your own databases and signal your processes"
+                f"{subject} runs without a sandbox ({self.sandbox}), so it can change {files}, "
+                "reach your own databases and signal your processes"
             )
         if self.processes:
             return (

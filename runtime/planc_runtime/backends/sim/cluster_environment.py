@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import contextvars
+import os
 import random
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
+from planc_host.atomic_files import discard
 from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backends.sim import native_sockets
 from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.fault_handles import SimFaultHandle
 from planc_runtime.backends.sim.fault_injection import CAPABILITIES, FaultMixin
+from planc_runtime.backends.sim.file_view import FileView
 from planc_runtime.backends.sim.host import Host
 from planc_runtime.backends.sim.module_isolation import PrivateState
 from planc_runtime.backends.sim.network import Network
@@ -39,6 +42,7 @@ class SimWorld(FaultMixin, WatchedWorld):
     def __init__(self, settings: Settings, loop: SimLoop) -> None:
         self.settings = settings
         self.loop = loop
+        loop.files = FileView(settings.directory, settings.project)
         loop.set_budget(settings.budget)
         self.seed = f"{settings.seed}"
         self.network = loop.network = Network(loop, self.seed)
@@ -182,6 +186,7 @@ class SimWorld(FaultMixin, WatchedWorld):
                 incarnation.dispose_leftovers()
         finally:
             sys.unraisablehook = before
+            discard(self.loop.files.store)
 
     # The following methods are used by SimNode.
 
@@ -199,6 +204,10 @@ class SimWorld(FaultMixin, WatchedWorld):
                 remarks, node.log.path.name, size, now
             )
         incarnation.private_state = PrivateState(launch.path, launch.env)
+        if launch.sandbox is not None:
+            incarnation.cwd = os.path.realpath(launch.cwd or launch.sandbox.project)
+            routes = launch.sandbox.localhost.items()
+            node.host.localhost = {port: self.network.hosts[to].address for port, to in routes}
         if self._steps is not None:
             from planc_runtime.backends.sim.node_steps import NodeSteps
 

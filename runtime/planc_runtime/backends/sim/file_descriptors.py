@@ -181,6 +181,7 @@ def descriptor_of(process: Process, number: int, *, syncing: bool = False) -> De
 @file_step(file_calls.opening)
 def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int:
     """Implement open(2), and record the file that it creates or truncates."""
+    path = _place_to_open(process, path, flags)
     if IGNORES_LETTER_CASE:
         _require_same_case(process, path)
     if not flags & WRITING_FLAGS:
@@ -202,6 +203,18 @@ def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int
     if file is not None:
         file.modified = process.wall_now()
     return int(number)
+
+
+def _place_to_open(process: Process, path: str, flags: int) -> str:
+    files, is_new = process.loop.files, flags & os.O_CREAT and flags & os.O_EXCL
+    follow = not is_new and not flags & os.O_NOFOLLOW
+    if not flags & WRITING_FLAGS:
+        return files.for_reading(path, follow=follow)
+    place = files.for_writing(path, follow=follow)
+    if files.is_copy_in_project(place):
+        # A power cut leaves that file as it is, and so cannot test it.
+        process.host.disk.note_unmodelled(f"it writes to {path}, outside `{{node.data}}`")
+    return place
 
 
 def _require_same_case(process: Process, path: str) -> None:

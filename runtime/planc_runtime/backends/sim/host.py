@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Mapping
 
 from planc_runtime.backends.sim.clock import Clock
 from planc_runtime.backends.sim.disk import Disk
@@ -19,6 +20,8 @@ class Host:
         self.clock = Clock(boot)
         self.ports = Ports()
         self.disk = Disk()
+        self.localhost: Mapping[int, str] | None = None
+        """With `sandbox`, the address to which each TCP port of its localhost leads."""
         self.rules: list[ResourceRule] = []
         self.cost = 0.0
         """Virtual seconds that each callback takes. It is above zero while the CPU is throttled."""

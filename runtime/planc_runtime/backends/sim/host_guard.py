@@ -1,6 +1,6 @@
 """The guard of a process that simulates beside others, which must never see its data.
 
-A simulated node writes real files, and may name any path. The guard ends the process before it
+The file view does not cover all that simulated code can do. The guard ends the process before it
 does anything that reaches beyond its own folders, or that Python would not report. Its owner then
 repeats the scenario without neighbours, so a needless exit costs only time.
 

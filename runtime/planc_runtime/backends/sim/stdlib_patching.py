@@ -23,6 +23,7 @@ def install() -> Iterator[Patches]:
         file_writes,
         log_output,
         memory_maps,
+        native_databases,
         native_libraries,
         nested_event_loops,
         path_operations,
@@ -55,6 +56,7 @@ def install() -> Iterator[Patches]:
             ca_certificates,
             breakpoints,
             nested_event_loops,
+            native_databases,
             native_libraries,
             sqlite,
         ):

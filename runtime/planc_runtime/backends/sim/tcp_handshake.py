@@ -11,7 +11,7 @@ from collections.abc import Callable
 from contextvars import copy_context
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.backends.sim.host import Host
+from planc_runtime.backends.sim.host import Host, is_loopback
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.sockets import Listener, SimSocket, os_error
 from planc_runtime.backends.sim.tcp_transport import StreamTransport
@@ -37,6 +37,8 @@ class Handshake:
         self._gate = gate or process
         """The process that receives the result."""
         self.process = process
+        if process.host.localhost and is_loopback(address):
+            address = process.host.localhost.get(port, address)
         self.address = address
         self.port = port
         self.connected: asyncio.Future[StreamTransport] = loop.create_future()
@@ -80,6 +82,9 @@ class Handshake:
         )
         flow = (network.seed, client.name, client.ports.next_ephemeral)
         listener = target.ports.find("tcp", self.address, self.port, flow)
+        if listener is None and target.localhost is not None:
+            # With `sandbox`, other hosts reach a server that listens only on localhost.
+            listener = target.ports.find("tcp", "127.0.0.1", self.port, flow)
         accepts = listener is not None and not forward.refuse
         is_spared = accepts and reverse.lets_connect
         reply_time = _arrival_time(reverse, self.loop.now, is_spared=is_spared)

@@ -26,7 +26,6 @@ from planc_runtime.engine.startup.withheld_builds import (
     Stores,
     forbidding_old_files,
     has_expired,
-    require_real_files,
     stores_of,
     withheld_files,
 )
@@ -91,11 +90,9 @@ def provide_builds(services: Sequence[Service], config: ScenarioConfig) -> None:
 
 
 def require_own_build(launch: Launch, service: Service, config: ScenarioConfig) -> None:
-    """Raise BuildFailed if a node would run an old program, or that of another service."""
+    """Raise BuildFailed if a node would run the program of another service."""
     with config.builds.own_reads():
         built, named = config.builds.services, named_files(launch, service, config.root)
-    if not service.sandbox:
-        require_real_files(named, f"service {service.name!r}", config)
     if service not in built or len(built) == 1:
         return
     history, key = BuildHistory(_record(config)), built[service]

@@ -6,6 +6,7 @@ import json
 import re
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -34,16 +35,19 @@ def build_in_sandbox(
     argv: Sequence[str], stores: Stores, service: Service, config: ScenarioConfig
 ) -> BuildResult:
     traits, gaps = traits_of(config.options.backend), find_gaps(config.root)
-    if warning := gaps.warning(f"the build of {service.name}"):
+    if warning := gaps.warning(f"the build of {service.name}", has_copy=traits.sandboxes):
         config.announce(f"warning: {warning}")
     with TemporaryDirectory(prefix="planc-build-", ignore_cleanup_errors=True) as scratch:
         variables = _variables(service, config, scratch)
+        request = SandboxRequest(argv, begins_with=stores.before, withholds_in=stores.after)
+        if gaps.sandbox and traits.sandboxes:
+            request = replace(request, in_copy=True)
+            return run_build(LAUNCHER, config.root, {**variables, **request.variables()})
         if gaps.sandbox:
+            # The nodes of this backend could not get the outputs from a copy.
             return run_build(argv, config.root, variables)
         report = Path(scratch, ".withheld")
-        request = SandboxRequest(
-            argv, build_report=str(report), begins_with=stores.before, withholds_in=stores.after
-        )
+        request = replace(request, build_report=str(report))
         result = run_build(LAUNCHER, config.root, {**variables, **request.variables()})
         if result.failure:
             return result._replace(output=result.output.rstrip("\n") + _LIMITS)

@@ -8,13 +8,16 @@ import shlex
 import shutil
 import signal
 import subprocess
-from collections.abc import Callable, Mapping
-from contextlib import suppress
+import tempfile
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
 from planc.errors import UsageError
 from planc_host import project_environment
+from planc_host.atomic_files import discard
+from planc_host.project_copy import ProjectCopy
 from planc_host.system_calls.processes import KILL, signal_group
 from planc_runtime.sandbox_request import LAUNCHER, SandboxRequest
 
@@ -68,7 +71,10 @@ class RecordedCommand:
         pause: Callable[[], object],
         sandbox: SandboxRequest | None = None,
     ) -> int:
-        """Return the exit status. `pause` waits a moment, or raises to stop the command."""
+        """Return the exit status. `pause` waits a moment, or raises to stop the command.
+
+        Without a sandbox, it runs in a copy of the project.
+        """
         arguments = [
             _VARIABLE.sub(lambda found: variables.get(found[1] or found[2], found[0]), each)
             for each in self._words[1:]
@@ -82,11 +88,34 @@ class RecordedCommand:
             # Without these, tools such as Cypress start a virtual display.
             env = {name: value for name, value in env.items() if name not in _DISPLAYS}
             env |= {"PWD": str(self._root), **replace(sandbox, argv=argv).variables()}
-            argv = [*LAUNCHER]
+            return self._execute([*LAUNCHER], self._root, env, pause)
+        with self._copied_project() as copy:
+            env = copy.relocated_values(env) | {"PWD": str(copy.root)}
+            return self._execute([*map(copy.relocated, argv)], copy.root, env, pause)
+
+    @contextmanager
+    def _copied_project(self) -> Iterator[ProjectCopy]:
+        scratch = tempfile.mkdtemp(prefix="planc-sandbox-")
+        try:
+            copy = ProjectCopy(self._root, Path(scratch))
+            try:
+                copy.make()
+            except OSError as error:
+                raise UsageError(
+                    f"cannot copy the project for the command `{self.name}`: {error}",
+                    "free some space in the folder for temporary files, or set TMPDIR",
+                ) from error
+            yield copy
+        finally:
+            discard(scratch)
+
+    def _execute(
+        self, argv: list[str], folder: Path, env: Mapping[str, str], pause: Callable[[], object]
+    ) -> int:
         try:
             process = subprocess.Popen(
                 argv,
-                cwd=self._root,
+                cwd=folder,
                 env=env,
                 stdin=subprocess.DEVNULL,
                 process_group=0,

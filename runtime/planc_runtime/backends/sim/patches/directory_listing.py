@@ -11,8 +11,9 @@ from typing import Any
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.patches.path_operations import absolute_path
 from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.real_filesystem import path_of
 
-_listdir, _scandir = os.listdir, os.scandir
+_scandir = os.scandir
 
 
 def apply(patches: Patches) -> None:
@@ -27,14 +28,24 @@ def apply(patches: Patches) -> None:
 
 
 def _names(process: Process, path: Any = None) -> list[Any]:
-    return sorted(_listdir(_resolve(process, path)))
+    return [entry.name for entry in _entries(process, "." if path is None else _fspath_or_fd(path))]
 
 
-def _resolve(process: Process, path: Any) -> Any:
-    """Return the absolute path of a folder, as str or bytes to match the given path."""
-    given = "." if path is None else path
-    true = absolute_path(process, given)
-    return os.fsencode(true) if isinstance(_fspath_or_fd(given), bytes) else true
+def _entries(process: Process, given: Any) -> list[Any]:
+    """Return the sorted entries of a folder in the node's view, with paths like the given one."""
+    files, is_open = process.loop.files, isinstance(given, int)
+    folder = files.path_at(path_of(given)) if is_open else absolute_path(process, given)
+    spell = os.fsencode if isinstance(given, bytes) else str
+    changes, private = files.changes_in(folder)
+    with _scandir(spell(place := files.for_reading(folder))) as found:
+        entries = [each for each in found if os.fsdecode(each.name) not in private]
+    if private:
+        with _scandir(spell(changes)) as found:
+            entries += (each for each in found if os.fsdecode(each.name) in private)
+    entries.sort(key=lambda entry: entry.name)
+    if not is_open and os.path.isabs(given) and place == folder and not private:
+        return entries
+    return [Entry(e, e.name if is_open else os.path.join(given, e.name)) for e in entries]
 
 
 def _fspath_or_fd(path: Any) -> Any:
@@ -46,11 +57,7 @@ class Listing:
 
     def __init__(self, process: Process, path: Any = None) -> None:
         given = "." if path is None else _fspath_or_fd(path)
-        with _scandir(_resolve(process, path)) as found:
-            entries = sorted(found, key=lambda entry: entry.name)
-        self._entries: Iterator[Any] = iter(entries)
-        if not isinstance(given, int) and not os.path.isabs(given):
-            self._entries = (Entry(entry, os.path.join(given, entry.name)) for entry in entries)
+        self._entries: Iterator[Any] = iter(_entries(process, given))
 
     def __iter__(self) -> Listing:
         return self
@@ -69,7 +76,7 @@ class Listing:
 
 
 class Entry:
-    """An `os.DirEntry` whose path is relative, like the path that the node passed."""
+    """An `os.DirEntry` whose path begins with the path that the node passed."""
 
     def __init__(self, true: os.DirEntry[Any], path: Any) -> None:
         self._real = true

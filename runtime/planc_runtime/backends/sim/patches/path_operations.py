@@ -1,7 +1,7 @@
 """Patches that route open, rename, link, unlink, mkdir and chdir through a simulated node's disk.
 
 A node's relative paths start in its data directory, and name changes are reported to the disk
-model.
+model. Any other file is reached through the scenario's `FileView`.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ import builtins
 import errno
 import io
 import os
+import tempfile
 from collections.abc import Callable
 from typing import Any
 
@@ -38,8 +39,13 @@ from planc_runtime.backends.sim.real_filesystem import (
 )
 from planc_vocabulary.io_steps import Verb
 
-_BY_PATH = ("access", "chmod", "readlink", "chown", "lchown", "mkfifo", "pathconf")
-_ATTRIBUTES = ("getxattr", "setxattr", "listxattr", "removexattr")
+_READING = ("access", "readlink", "pathconf", "getxattr", "listxattr")
+_WRITING = (
+    "chmod", "lchmod", "chown", "lchown", "chflags", "lchflags", "mkfifo", "mknod", "setxattr",
+    "removexattr",
+)  # fmt: skip
+_OF_LINKS = frozenset({"readlink", "lchmod", "lchown", "lchflags", "mkfifo", "mknod"})
+"""These calls do not follow a link at the end of their path."""
 _RealFileIO = io.FileIO
 
 
@@ -54,23 +60,27 @@ def apply(patches: Patches) -> None:
         "replace": _rename,
         "link": _link,
         "symlink": _symlink,
-        "unlink": _removing(real.unlink),
-        "remove": _removing(real.remove),
-        "rmdir": _removing(real.rmdir),
+        "unlink": _unlink,
+        "remove": _unlink,
+        "rmdir": _rmdir,
+        "fchmod": lambda process, fd, mode: real.chmod(place_to_write(process, fd), mode),
+        "fchown": lambda process, fd, uid, gid: real.chown(place_to_write(process, fd), uid, gid),
         "mkdir": _mkdir,
         "chdir": _chdir,
         "fchdir": lambda process, fd: _chdir(process, fd),
         "getcwd": _getcwd,
     }
-    for name in (*_BY_PATH, *_ATTRIBUTES):
+    for name in (*_READING, *_WRITING):
         if hasattr(real, name):
-            replaced[name] = _in_folder(getattr(real, name))
+            replaced[name] = _in_view(name)
     if listxattr := replaced.get("listxattr"):
         replaced["listxattr"] = lambda process, path=None, **keywords: listxattr(
             process, "." if path is None else path, **keywords
         )
     for name, simulated in replaced.items():
         patches.function(os, name, per_process(getattr(real, name), simulated, nodes_only=True))
+    temporary = per_process(tempfile.gettempdir, _temporary_folder, nodes_only=True)
+    patches.function(tempfile, "gettempdir", temporary)
     patches.undo(descriptors.clear)
 
 
@@ -82,9 +92,35 @@ def absolute_path(process: Process, path: Any, dir_fd: int | None = None) -> Any
     if not text:
         return text
     if not text.startswith("/"):
-        text = f"{_getcwd(process) if dir_fd is None else path_of(dir_fd)}/{text}"
+        folder = _getcwd(process) if dir_fd is None else process.loop.files.path_at(path_of(dir_fd))
+        text = f"{folder}/{text}"
     # Only the kernel can resolve `..` after a symbolic link.
     return text if "/.." in text else os.path.normpath(text)
+
+
+def place_to_read(
+    process: Process, path: Any, dir_fd: int | None = None, *, follow: bool = True
+) -> Any:
+    """Return the path or descriptor at which the kernel finds what a node names."""
+    if isinstance(path, int):
+        return path
+    return process.loop.files.for_reading(absolute_path(process, path, dir_fd), follow=follow)
+
+
+def place_to_write(
+    process: Process, path: Any, dir_fd: int | None = None, *, follow: bool = True
+) -> Any:
+    """Like `place_to_read`, before a change. A descriptor for reading can change a mode too."""
+    files = process.loop.files
+    if not isinstance(path, int):
+        return files.for_writing(absolute_path(process, path, dir_fd), follow=follow)
+    if not real.fstat(path).st_nlink or not (opened := path_of(path)).startswith("/"):
+        return path
+    return path if (place := files.for_writing(opened)) == opened else place
+
+
+def _temporary_folder(process: Process) -> str:
+    return process.loop.files.temporary_folder()
 
 
 def _getcwd(process: Process) -> str:
@@ -92,9 +128,8 @@ def _getcwd(process: Process) -> str:
 
 
 def _chdir(process: Process, path: Any) -> None:
-    process.cwd = resolved(
-        f"{path_of(path) if isinstance(path, int) else absolute_path(process, path)}/"
-    )
+    place = path_of(path) if isinstance(path, int) else place_to_read(process, path)
+    process.cwd = process.loop.files.path_at(resolved(f"{place}/"))
 
 
 def _open(
@@ -179,8 +214,8 @@ def _note_external(number: int) -> None:
 
 
 def _renaming(process: Process, src: Any, dst: Any, **dir_fds: Any) -> FileCall | None:
-    old = absolute_path(process, src, dir_fds.get("src_dir_fd"))
-    new = absolute_path(process, dst, dir_fds.get("dst_dir_fd"))
+    old = place_to_read(process, src, dir_fds.get("src_dir_fd"), follow=False)
+    new = place_to_read(process, dst, dir_fds.get("dst_dir_fd"), follow=False)
     return file_calls.on_name(Verb.RENAMES, old, new)
 
 
@@ -195,8 +230,8 @@ def _unlinking(process: Process, path: Any, *, dir_fd: int | None = None) -> Fil
 
 @file_step(_renaming)
 def _rename(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
-    old = absolute_path(process, src, dir_fds.get("src_dir_fd"))
-    new = absolute_path(process, dst, dir_fds.get("dst_dir_fd"))
+    old = process.loop.files.for_moving(absolute_path(process, src, dir_fds.get("src_dir_fd")))
+    new = process.loop.files.for_moving(absolute_path(process, dst, dir_fds.get("dst_dir_fd")))
     with process.host.disk.renaming(old, new):
         unlink_before_rename(old, new)
         real.rename(old, new, **dir_fds)
@@ -204,40 +239,51 @@ def _rename(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
 
 @file_step(_linking)
 def _link(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
-    new = absolute_path(process, dst, dir_fds.get("dst_dir_fd"))
+    # A write through the new name would change the file.
+    follow = dir_fds.get("follow_symlinks", True)
+    old = place_to_write(process, src, dir_fds.get("src_dir_fd"), follow=follow)
+    new = place_to_write(process, dst, dir_fds.get("dst_dir_fd"), follow=False)
     with process.host.disk.renaming(new):
-        real.link(absolute_path(process, src, dir_fds.get("src_dir_fd")), new, **dir_fds)
+        real.link(old, new, **dir_fds)
 
 
 @file_step(_linking)
 def _symlink(process: Process, src: Any, dst: Any, *args: Any, **dir_fds: Any) -> None:
     """Create a symbolic link. The target is unchanged, because it is relative to the link."""
-    new = absolute_path(process, dst, dir_fds.get("dir_fd"))
+    new = place_to_write(process, dst, dir_fds.get("dir_fd"), follow=False)
     with process.host.disk.renaming(new):
         real.symlink(src, new, *args, **dir_fds)
 
 
-def _removing(call: Callable[[str], None]) -> Callable[..., None]:
-    @file_step(_unlinking)
-    def remove(process: Process, path: Any, *, dir_fd: int | None = None) -> None:
-        name = absolute_path(process, path, dir_fd)
-        with process.host.disk.renaming(name):
-            call(name)
+@file_step(_unlinking)
+def _unlink(process: Process, path: Any, *, dir_fd: int | None = None) -> None:
+    name = place_to_write(process, path, dir_fd, follow=False)
+    with process.host.disk.renaming(name):
+        real.unlink(name)
 
-    return remove
+
+@file_step(_unlinking)
+def _rmdir(process: Process, path: Any, *, dir_fd: int | None = None) -> None:
+    folder = absolute_path(process, path, dir_fd)
+    name = process.loop.files.for_removing(folder)
+    with process.host.disk.renaming(name):
+        real.rmdir(name)
 
 
 def _mkdir(process: Process, path: Any, mode: int = 0o777, *, dir_fd: int | None = None) -> None:
-    name, disk = absolute_path(process, path, dir_fd), process.host.disk
+    name, disk = place_to_write(process, path, dir_fd, follow=False), process.host.disk
     if disk.holds(name) and status(name) is None:
         disk.require_space(1, 0)
     real.mkdir(name, mode)
     disk.made_folder(name)
 
 
-def _in_folder(call: Callable[..., Any]) -> Callable[..., Any]:
-    def in_folder(process: Process, path: Any, *args: Any, **keywords: Any) -> Any:
-        name = absolute_path(process, path, keywords.get("dir_fd"))
-        return call(os.fsencode(name) if isinstance(path, bytes) else name, *args, **keywords)
+def _in_view(name: str) -> Callable[..., Any]:
+    call, locate = getattr(real, name), place_to_write if name in _WRITING else place_to_read
 
-    return in_folder
+    def in_view(process: Process, path: Any, *args: Any, **keywords: Any) -> Any:
+        follow = keywords.get("follow_symlinks", name not in _OF_LINKS)
+        place = locate(process, path, keywords.get("dir_fd"), follow=follow)
+        return call(os.fsencode(place) if isinstance(path, bytes) else place, *args, **keywords)
+
+    return in_view

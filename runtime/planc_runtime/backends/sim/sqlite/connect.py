@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import os
 from typing import Any
-from urllib.parse import quote
+from urllib.parse import quote, unquote, urlsplit
 
+from planc_runtime.backends.sim.patches.native_databases import native_place
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.patches.path_operations import absolute_path
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.sqlite.vfs import NAME, installed
 
 _URI = 6
 """The position of `uri` among the positional arguments after the database."""
+_JOURNALS = ("-journal", "-wal", "-shm")
 
 
 def apply(patches: Patches) -> None:
@@ -54,8 +55,10 @@ def _unmodelled_fallback(real: Any) -> Any:
 
     def connect(process: Process, database: Any, *args: Any, **keywords: Any) -> Any:
         name = os.fsdecode(database)
-        if name and not name.startswith((":", "file:")):
-            name = absolute_path(process, name)
+        if name.startswith("file:"):
+            name = _native_uri(name, process)
+        elif name and not name.startswith(":"):
+            name = native_place(process, name, _JOURNALS)
             process.host.disk.unseen.add(os.path.basename(name))
         return real(name, *args, **keywords)
 
@@ -64,6 +67,15 @@ def _unmodelled_fallback(real: Any) -> Any:
 
 def _as_uri(name: str) -> str:
     return f"file:{quote(name)}"
+
+
+def _native_uri(uri: str, process: Process) -> str:
+    """Make a URI that SQLite opens by itself name the node's view of the file."""
+    parts = urlsplit(uri)
+    is_in_memory = not {"mode=memory", "vfs=memdb"}.isdisjoint(parts.query.split("&"))
+    if is_in_memory or parts.path in ("", ":memory:"):
+        return uri
+    return f"{_as_uri(native_place(process, unquote(parts.path), _JOURNALS))}?{parts.query}"
 
 
 def _simulated_uri(uri: str, process: Process) -> str:
@@ -76,6 +88,6 @@ def _simulated_uri(uri: str, process: Process) -> str:
             *(each for each in parameters if each not in ("mode=memory", "vfs=memdb")),
             "mode=memory",
         ]
-    if not any(each.startswith("vfs=") for each in parameters):
-        parameters.append(f"vfs={NAME}")
-    return f"{path}?{'&'.join(parameters)}"
+    if any(each.startswith("vfs=") for each in parameters):
+        return _native_uri(f"{path}?{'&'.join(parameters)}", process)
+    return f"{path}?{'&'.join([*parameters, f'vfs={NAME}'])}"

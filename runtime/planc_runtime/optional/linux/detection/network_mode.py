@@ -54,7 +54,7 @@ _PROXY_LIMITS = {
     "ipv6": "the addresses in 127.0.0.0/8 are IPv4 only",
     "multicast": "all nodes share one interface and its multicast groups",
     "retransmit": "the setting is global to this host, so planc does not change it",
-    FILE_VIEW: "there are no namespaces, so nodes run in a copy of the project",
+    FILE_VIEW: "overlays need a mount namespace",
 }
 _SHARED = "all nodes share the network of this host"
 

@@ -28,7 +28,7 @@ from planc_runtime.optional.linux.netns.file_view.mount_table import MountTable
 from planc_runtime.optional.linux.netns.localhost_forwarding import LOCALHOST
 from planc_runtime.optional.linux.netns.rpc_server import USERNS
 from planc_runtime.optional.linux.process import libc, process_tree_signals
-from planc_runtime.optional.linux.sandboxed_command import download_policy
+from planc_runtime.optional.linux.sandboxed_command import copied_build, download_policy
 from planc_runtime.optional.linux.sandboxed_command.build_outputs import BuildOutputs
 from planc_runtime.optional.linux.sandboxed_command.gateway import Gateway
 from planc_runtime.optional.linux.supervisor.spawn import restore_signals
@@ -45,6 +45,8 @@ def main() -> None:
     request = SandboxRequest(**json.loads(os.environ.pop(VARIABLE)))
     _detach()
     try:
+        if request.in_copy:
+            sys.exit(copied_build.build(request, _end_processes))
         if request.holder is None:
             sys.exit(_in_new_sandbox(request))
         namespaces.join(request.holder, "user")

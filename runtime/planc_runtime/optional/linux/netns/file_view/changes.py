@@ -43,11 +43,11 @@ class ChangeReader:
         """`layers` has the folder with the changes below each mount point."""
         self._layers, self._ignored = layers, ignored
         self._initial = {
-            parent: {name: _state(f"{parent}/{name}") for name in files}
+            parent: {name: _state(f"{parent}/{name}") for name in (*folders, *files)}
             for layer in layers.values()
-            for parent, _, files in os.walk(layer)
+            for parent, folders, files in os.walk(layer)
         }
-        """The files that the builder of the view has copied, by folder."""
+        """What the builder of the view has copied, by folder."""
 
     def read(self) -> Iterator[Change]:
         """Yield the changes. The deletion of a folder follows those of its contents."""
@@ -60,10 +60,12 @@ class ChangeReader:
         earlier = _names(folder) if is_replaced else initial
         for name in sorted({*os.listdir(layer), *earlier}):
             path, source = os.path.join(folder, name), f"{layer}/{name}"
-            if path in self._ignored or initial.get(name) == _state(source):
+            if path in self._ignored:
                 continue
             if is_folder(source) and is_folder(path):
                 yield from self._below(path, source, is_replaced=is_replaced)
+                continue
+            if initial.get(name) == _state(source):
                 continue
             # overlayfs marks a deletion with a device.
             if is_folder(path) or not _is_copyable(source):

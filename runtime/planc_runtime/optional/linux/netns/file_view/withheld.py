@@ -125,6 +125,7 @@ def restore_in_copy(copy: ProjectCopy, name: str) -> None:
         moved = (Change(copy.relocated(each.path), each.source) for each in changes)
         # A link may lead from the copy to real files.
         restore([e for e in moved if Path(e.path).parent.resolve().is_relative_to(copy.root)])
+    copy.rewrite_environments(copy.relocated)
 
 
 def restore(changes: Sequence[Change]) -> None:

@@ -1,0 +1,197 @@
+"""No node changes the user's files, on any kind of host. All files and sockets are the test's."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import socket
+import sqlite3
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from tests.support import sandboxes
+
+from planc_runtime.optional.linux.detection import network_mode
+
+pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
+folder, user = sandboxes.folder, sandboxes.user
+
+SERVICE = """
+import asyncio, os, shutil, sqlite3, sys
+from contextlib import closing
+from pathlib import Path
+
+HERE = Path(__file__).parent
+
+async def answer(command, argument=""):
+    if command == "ask":
+        reader, writer = await asyncio.open_connection("localhost", int(argument))
+        writer.write(b"uploads\\n")
+        return (await reader.readline()).decode().strip()
+    if command == "read":
+        return Path(argument).read_text().strip()
+    if command == "made":
+        return (HERE / "made").read_text().strip()
+    if command == "clear":
+        with closing(sqlite3.connect(HERE / "db.sqlite3")) as database, database:
+            rows = database.execute("delete from notes").rowcount
+        shutil.rmtree(HERE / "uploads")
+        os.mkdir(HERE / "uploads")
+        (HERE / "uploads/new").touch()
+        (HERE / "linked.env").write_text("changed")
+        return f"{rows} {(HERE / '.env').read_text()}"
+    return ",".join(os.listdir(HERE / "uploads"))
+
+async def serve(address, port):
+    async def handle(reader, writer):
+        while words := (await reader.readline()).decode().split():
+            writer.write(f"{await answer(*words)}\\n".encode())
+
+    await (await asyncio.start_server(handle, address, port)).serve_forever()
+
+async def main(node):
+    await serve(node.ip, node.ports["line"])
+
+if __name__ == "__main__":
+    asyncio.run(serve(sys.argv[1], 3000))
+"""
+HEAD = """plan "Notes"
+client app over tcp on port line { say(text) line "{text}" returns reply }
+"""
+CLEARING = """
+  expect call app.say("uploads") on c.n1 has value == "old"
+  expect call app.say("clear") on c.n1 has value == "1 changed"
+  restart c.n1
+  wait until ready(c.n1) within 60s
+  expect call app.say("uploads") on c.n1 has value == "new"
+"""
+PYTHON = f"""
+service module {{
+  python "app:main"
+  ports  line 3000
+}}
+scenario "a Python service" {{
+  cluster c {{ nodes 1 of module }}
+  {CLEARING}
+}}
+"""
+COMMANDS = f"""
+service program {{
+  setup   "sh -c 'echo prepared >{{project}}/made'"
+  command "{sys.executable} {{project}}/app.py {{node.ip}}"
+  ports   line 3000
+}}
+scenario "a command" {{
+  cluster c {{ nodes 1 of program }}
+  expect call app.say("made") has value == "prepared"
+  expect exec "rm {{project}}/made {{project}}/planc.yaml" on c.n1
+  {CLEARING}
+}}
+"""
+SANDBOX = """
+service store {
+  python "app:main"
+  ports  line PORT
+}
+service web {
+  sandbox
+  python "app:main"
+  ports  line 3000
+}
+scenario "sandbox" {
+  cluster s { nodes 1 of store as db }
+  cluster c {
+    nodes 1 of web as w
+    depends on s
+  }
+  expect call app.say("read .env") on w has value == "A=1"
+  expect call app.say("ask PORT") on w has value == "old"
+}
+"""
+
+
+def contents(folder: Path) -> dict[Path, bytes]:
+    own = {"reports", "generated", ".planc", ".cache", "__pycache__", ".pytest_cache"}
+    files = (e for e in folder.rglob("*") if e.is_file() and own.isdisjoint(e.parts))
+    return {each: each.read_bytes() for each in files}
+
+
+@pytest.fixture
+def root(folder):
+    root = folder / "home/notes"
+    for name in ("plans", "uploads"):
+        (root / name).mkdir(parents=True)
+    files = {"planc.yaml": "plans: plans\n", "app.py": SERVICE, ".env": "A=1", "uploads/old": ""}
+    for name, text in files.items():
+        (root / name).write_text(text)
+    (root / "linked.env").symlink_to(root / ".env")
+    with contextlib.closing(sqlite3.connect(root / "db.sqlite3")) as database:
+        database.executescript("create table notes (text); insert into notes values ('real')")
+    return root
+
+
+def run(root, user, place, plan, *options):
+    """Run a plan on `sim` or in a network mode, and check that it has changed no file."""
+    if place == "root" and (user or os.geteuid()):
+        pytest.skip("that mode needs root")
+    (root / "plans/p.plan").write_text(HEAD + plan)
+    folder, backend = root.parents[1], "sim" if place == "sim" else "local"
+    variables = {} if place == "sim" else {network_mode.VARIABLE: place}
+    settings = sandboxes.as_user(user, folder, **variables)
+    before = contents(root)
+    ended = subprocess.run(
+        [sys.executable, "-m", "planc", "run", "--on", backend, "-n", "1", *options],
+        cwd=root,
+        capture_output=True,
+        **settings,
+    )
+    assert contents(root) == before
+    assert not list(folder.rglob("sandbox"))
+    return ended.stdout + ended.stderr
+
+
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return str(listener.getsockname()[1])
+
+
+@pytest.mark.parametrize("place", ["sim", *network_mode.MODES])
+def test_each_scenario_starts_from_the_files_and_leaves_them_alone(root, user, place):
+    second = PYTHON.partition("}\n")[2].replace("a Python", "the same")
+    plan = PYTHON + (second if place == "sim" else COMMANDS) + SANDBOX.replace("PORT", free_port())
+
+    output = run(root, user, place, plan)
+
+    assert "3 passed in" in output, output
+
+
+@pytest.mark.parametrize("place", ["redirect", "loopback"])
+def test_localhost_never_leads_to_a_server_of_the_developer(root, place):
+    with socket.create_server(("127.0.0.1", 0)) as own:
+        output = run(root, None, place, SANDBOX.replace("PORT", str(own.getsockname()[1])))
+
+        own.setblocking(False)
+        with pytest.raises(BlockingIOError):
+            own.accept()
+    assert ("1 passed" if place == "redirect" else "that port is in use") in output, output
+
+
+def test_a_copy_gets_the_outputs_of_a_build_and_is_measured(root):
+    (root / "build.sh").write_text("rm -r uploads; mkdir uploads; touch uploads/built")
+    plan = """
+    service web {
+      sandbox
+      build command "sh build.sh"
+      build command "mv uploads/built uploads/moved"
+      python "app:main"
+      ports  line 3000
+    }
+    scenario "built" { expect call app.say("uploads") has value == "moved" }
+    """
+
+    output = run(root, None, "redirect", plan, "--coverage")
+
+    assert "1 passed" in output, output
+    assert 'hits="1"' in (root / "reports/p/coverage.xml").read_text().partition('"app.py"')[2]
