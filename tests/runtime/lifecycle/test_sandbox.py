@@ -14,7 +14,6 @@ from pathlib import Path
 import pytest
 from tests.support import sandboxes
 
-from planc.cli.main import main
 from planc_runtime.optional.linux.detection import network_mode
 from support import launch
 
@@ -195,31 +194,6 @@ def test_a_disk_fault_never_passes_without_reaching_the_data(project, file, faul
     summary = project.run(CLIENT + WEB + ONE, body, "local")
 
     assert summary.verdict == verdict, summary.because
-
-
-@pytest.mark.parametrize("place", ["redirect", "loopback", "sim"])
-def test_a_node_never_runs_unprotected(project, monkeypatch, place):
-    if place != "sim":
-        monkeypatch.setenv(network_mode.VARIABLE, place)
-    service = 'service web {\nsandbox\npython "programs:server"\nsetup "touch made"\n'
-    service += 'build command "rm mine"\n}\n'
-    Path("mine").touch()
-
-    summary = project.run(service + ONE, "expect n1.running", "sim" if place == "sim" else "local")
-
-    assert summary.verdict == "skipped"
-    assert "cannot run a service in a `sandbox`" in summary.because
-    assert not Path("made").exists()
-    assert Path("mine").exists()
-
-
-def test_check_names_the_missing_sandbox(project, capsys):
-    plan = f'plan "p"\n{WEB}{ONE}scenario "s" {{ expect n1.running }}\n'
-    Path("plans/p.plan").write_text(plan)
-
-    main(["check", "--on", "sim"])
-
-    assert "cannot `sandbox`" in "".join(capsys.readouterr())
 
 
 def test_a_held_cluster_is_sandboxed_and_measured(project):

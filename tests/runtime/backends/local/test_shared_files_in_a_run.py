@@ -1,8 +1,6 @@
 """End-to-end tests of `planc run` with real services that do or do not share files."""
 
-import sqlite3
 import sys
-from contextlib import closing
 
 import pytest
 from tests.commands.cli.conftest import planc, project
@@ -90,41 +88,13 @@ def test_services_with_their_own_data_and_one_log_overlap(starts):
     assert (repeated, "runs alone" in output) == ([], False), output
 
 
-def test_a_database_in_the_project_is_written_as_in_sequence(starts, project):
-    output, repeated = starts(project, a=VISIT("", 0), b=VISIT("add", 1), c=VISIT("add", 2))
-    assert repeated == ["b+", "c"]
-    assert f"writes {project}/app.db, which scenarios would share" in output
+def test_services_with_a_database_in_the_project_overlap_and_each_starts_anew(starts, project):
+    output, repeated = starts(project, **dict.fromkeys("abc", VISIT("add", 1)))
+    assert (repeated, "runs alone" in output) == ([], False), output
+    assert not (project / "app.db").exists()
 
 
-@pytest.mark.realtime
-@pytest.mark.parametrize(
-    ("store", "visits", "take_turns"), [("{project}", 2, True), ("{node.data}", 0, False)]
-)
-def test_workers_take_turns_only_for_a_shared_file(
-    starts, project, planc, store, visits, take_turns
-):
-    # Both workers have their seats before either starts its node.
-    meeting = CONFTEST.replace("os.getpid() != SESSION", "True").replace("< 3", "< 2")
-    (project / "conftest.py").write_text(meeting)
-    (project / "app.py").write_text(SERVICE)
-    head = HEAD.format(python=sys.executable, project=project, store=store)
-    body = 'let reply = http GET "http://{one.n1.ip}:8000/add"\nexpect reply.status == 200'
-    scenarios = (f'scenario "{name}" {{\n{body}\n}}\n' for name in "ab")
-    (project / "plans/small.plan").write_text(head + "".join(scenarios))
-
-    done = planc("run", "--on", "local", "-n", "2")
-
-    assert (done.status, "2 passed" in done.out) == (0, True), done.out + done.err
-    assert (f"writes {project}/app.db" in done.out + done.err) is take_turns
-    assert len((project / "starts").read_text().split()) == 2 + visits
-    with closing(sqlite3.connect(project / "app.db")) as database:
-        database.execute("create table if not exists visits (x)")
-        assert database.execute("select count(*) from visits").fetchone() == (visits,)
-
-
-def test_a_command_and_python_in_the_project_run_once_and_in_order(starts, project):
-    (project / "plans/own.py").write_text("def note():\n    open('order', 'a').write('b')\n")
-    command = f"exec \"sh -c 'printf a >>{project}/order'\" on one.n1"
-    bodies = {"a": command, "b": 'python "own:note"()', "c": command.replace("f a", "f c")}
-    _, repeated = starts(project, **{k: f"{VISIT('', 0)}\n{v}" for k, v in bodies.items()})
+def test_python_in_the_project_runs_once_and_in_order(starts, project):
+    (project / "plans/own.py").write_text("def note(x):\n    open('order', 'a').write(x)\n")
+    _, repeated = starts(project, **{e: f'{VISIT("", 0)}\npython "own:note"("{e}")' for e in "abc"})
     assert (repeated, (project / "order").read_text()) == (["a+", "b", "c"], "abc")

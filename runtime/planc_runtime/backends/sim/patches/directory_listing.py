@@ -5,6 +5,7 @@ from __future__ import annotations
 import glob
 import os
 from collections.abc import Iterator
+from pathlib import Path
 from types import BuiltinFunctionType
 from typing import Any
 
@@ -43,9 +44,10 @@ def _entries(process: Process, given: Any) -> list[Any]:
         with _scandir(spell(changes)) as found:
             entries += (each for each in found if os.fsdecode(each.name) in private)
     entries.sort(key=lambda entry: entry.name)
-    if not is_open and os.path.isabs(given) and place == folder and not private:
+    is_plain = place == folder and not private and not any(e.is_symlink() for e in entries)
+    if is_plain and not is_open and os.path.isabs(given):
         return entries
-    return [Entry(e, e.name if is_open else os.path.join(given, e.name)) for e in entries]
+    return [Entry(e, e.name if is_open else os.path.join(given, e.name), folder) for e in entries]
 
 
 def _fspath_or_fd(path: Any) -> Any:
@@ -78,9 +80,25 @@ class Listing:
 class Entry:
     """An `os.DirEntry` whose path begins with the path that the node passed."""
 
-    def __init__(self, true: os.DirEntry[Any], path: Any) -> None:
+    def __init__(self, true: os.DirEntry[Any], path: Any, folder: str) -> None:
         self._real = true
         self.path = path
+        self._location = f"{folder}/{os.fsdecode(true.name)}"
+
+    def _followed(self) -> Path | os.DirEntry[Any]:
+        """Only the view knows what is behind a link."""
+        return Path(self._location) if self._real.is_symlink() else self._real
+
+    def is_dir(self, *, follow_symlinks: bool = True) -> bool:
+        return (follow_symlinks or not self._real.is_symlink()) and self._followed().is_dir()
+
+    def is_file(self, *, follow_symlinks: bool = True) -> bool:
+        return (follow_symlinks or not self._real.is_symlink()) and self._followed().is_file()
+
+    def stat(self, *, follow_symlinks: bool = True) -> os.stat_result:
+        return (self._followed() if follow_symlinks else self._real).stat(
+            follow_symlinks=follow_symlinks
+        )
 
     def __fspath__(self) -> Any:
         return self.path

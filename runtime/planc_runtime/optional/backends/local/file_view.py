@@ -14,6 +14,7 @@ from planc_runtime.backend_support.inspection_server import InspectionServer
 from planc_runtime.backend_support.node_inspection import InspectedNode
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.sandboxes import SandboxHolder
+from planc_runtime.optional.backends.local import package_bytecode
 from planc_runtime.optional.linux.netns.rpc_client import NetnsClient, NetnsError
 
 
@@ -57,6 +58,7 @@ class LocalView:
     def close(self) -> None:
         """Discard the changes. Call this after the nodes have ended."""
         self.inspections.close()
+        package_bytecode.keep(self.layers)
         for each in self._descriptors:
             os.close(each)
         discard(str(self._store))
