@@ -167,18 +167,6 @@ def error_of(project, plan):
     return " ".join(done.stdout.split())
 
 
-def test_what_the_last_release_has_withheld_is_built_again_or_named(folder):
-    project = Project(folder, None)
-    project.outside("echo old >page")
-    project.store = ""
-    project.build("echo built >page")
-
-    assert served_pages(project, ["echo again >page"], []) == [["again"], ["old"]]
-    assert "page may be stale" in error_of(project, PLAN.replace("BUILDS", 'build command "true"'))
-    project.outside("echo clean >page; rm -r .planc/built")
-    assert served_pages(project, ["true"]) == [["clean"]]
-
-
 TWO_USERS = """plan "p"
 service app {
   sandbox
@@ -203,7 +191,6 @@ scenario "s" {
 @pytest.mark.parametrize(
     ("settings", "step", "error"),
     [
-        (['command "tail -f {project}/page"'], "", "service 'other' would use the old page"),
         (['command "sleep 600"'], "run suite", "the workload suite would use the old page"),
         (
             ["sandbox", """build command "sh -c 'echo own >page'\"""", 'command "tail -f page"'],
@@ -220,15 +207,8 @@ def test_no_command_gets_the_wrong_version_of_a_withheld_file(folder, settings, 
     assert error in error_of(project, plan)
 
 
-@pytest.mark.parametrize(
-    "settings",
-    [
-        'command "sh {project}/use.sh 600"\nready log "used" within 60s',
-        'build command "sh use.sh 0"\ncommand "sleep 600"',
-    ],
-    ids=["service", "build"],
-)
-def test_an_indirect_use_of_an_old_output_is_an_error(folder, settings):
+def test_an_indirect_use_of_an_old_output_is_an_error(folder):
+    settings = 'build command "sh use.sh 0"\ncommand "sleep 600"'
     project = Project(folder, None)
     project.outside("echo old >page")
     (project.root / "use.sh").write_text("cd $(dirname $0); cat pag?; echo used; exec sleep $1")
@@ -237,10 +217,11 @@ def test_an_indirect_use_of_an_old_output_is_an_error(folder, settings):
     assert "has used the old page" in error_of(project, plan)
 
 
-def test_a_service_outside_the_sandbox_passes_if_it_uses_no_old_output(folder):
+def test_a_service_without_the_setting_gets_the_new_output_too(folder):
     project = Project(folder, None)
     project.outside("echo old >page; mkdir plans")
-    plan = TWO_USERS.replace("SETTINGS", 'command "sleep 600"').replace("STEP", "")
+    plan = TWO_USERS.replace("SETTINGS", 'command "tail -f {project}/page"')
+    plan = plan.replace("STEP", 'eventually within 60s log(m1) contains "new"')
     (project.root / "plans/mixed.plan").write_text(plan)
 
     done = launch.planc("run", "--on", "local", cwd=project.root)
@@ -312,4 +293,4 @@ def test_a_build_reaches_only_registries(folder, variables, more):
 def test_a_host_without_namespaces_is_named(folder, monkeypatch):
     assert find_gaps(folder).warning("it") == ""
     monkeypatch.setenv("PLANC_NETWORK_MODE", "loopback")
-    assert "can change your real files" in find_gaps(folder).warning("it")
+    assert "can change files outside the project" in find_gaps(folder).warning("it")

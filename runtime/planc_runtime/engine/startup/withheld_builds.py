@@ -103,11 +103,9 @@ def forbidding_old_files(name: str | None, config: ScenarioConfig) -> Iterator[N
 
 
 def runs_code_outside(declaration: ScenarioDeclaration) -> bool:
-    """Return whether a scenario may run the project's code outside its sandbox."""
-    services = (each.service for cluster in declaration.clusters for each in cluster.members)
+    """Return whether a scenario may run the project's code outside its nodes."""
     clients = declared(declaration.body.__globals__, Client)
-    folders = [each.folder for each in services if not each.sandbox]
-    folders += (each.folder for each in clients if each.over == "python" or each.program)
+    folders = [each.folder for each in clients if each.over == "python" or each.program]
     has_steps = not declaration.facts.features.isdisjoint({Feature.HOST_PROGRAM, Feature.PYTHON})
     return has_steps or any(folder != BUNDLED_FOLDER for folder in folders)
 
