@@ -1,14 +1,11 @@
 """Readers of what the current planc writes in a copy of a stored project."""
 
-import hashlib
 import json
 import sqlite3
 from contextlib import closing
-from pathlib import Path
 
 STORED_MODULES = ("-p", "no:planc_files")
 """Turns off the compiler's plug-in, which would run the plans in place of their stored modules."""
-FIELDS = ("process", "f", "args", "invoked", "completed", "outcome", "value", "node")
 
 
 def verdicts(reports):
@@ -18,13 +15,6 @@ def verdicts(reports):
         summary = json.loads(path.read_text(encoding="utf-8"))
         found[summary["plan"], summary["test"]] = summary["verdict"]
     return found
-
-
-def digest(folder: Path) -> str:
-    """Return a digest of every operation of the loads, with its exact times."""
-    rows = map(json.loads, (folder / "history.jsonl").read_text().splitlines())
-    kept = [[row[name] for name in FIELDS] for row in rows if row["workload"]]
-    return f"{len(kept)} {hashlib.sha256(json.dumps(kept).encode()).hexdigest()[:16]}"
 
 
 def recorded_runs(reports):

@@ -136,7 +136,7 @@ READ_BY_REPORTS = (".coverage.*", "arrivals.jsonl", "sessions.json", "sources.js
 """The tests of each release read these files when they rebuild its reports."""
 ONLY_WRITTEN = ("*.log", "log.txt", "*.html", "*.md", "junit.xml", "sonar.xml", "lcov.info")
 ONLY_WRITTEN += ("matrix.json", "status.json", "replica-reads.jsonl")
-NOT_OF_PLANC = ("values.json", "lock", "verdicts.json", "digests.json")
+NOT_OF_PLANC = ("values.json", "lock", "verdicts.json")
 
 
 @pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)

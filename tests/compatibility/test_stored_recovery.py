@@ -12,7 +12,6 @@ That of 0.11.0 has defaults, cells that keep their text, a mock that crashes, an
 those of the scenarios. From 0.8.0 on, it also omits the trends and the messages between nodes.
 """
 
-import json
 import shutil
 from pathlib import Path
 
@@ -60,11 +59,6 @@ def project(release: Path, tmp_path: Path) -> Path:
     return shutil.copytree(release, tmp_path / "project")
 
 
-@pytest.fixture
-def digests(release: Path) -> dict[str, str]:
-    return json.loads((release / "stored/digests.json").read_text("utf-8"))
-
-
 @pytest.mark.parametrize(
     ("release", "module"),
     [("twelfth_release", "stored"), *((each, "recompiled") for each in TOTALS)],
@@ -83,9 +77,7 @@ def test_the_scenarios_keep_their_verdicts(
     assert verdicts(project / "reports") == verdicts(release / REPORTS), done.stdout + done.stderr
 
 
-def test_the_reports_can_be_rebuilt_with_their_failures(
-    release: Path, project: Path, digests: dict[str, str]
-) -> None:
+def test_the_reports_can_be_rebuilt_with_their_failures(release: Path, project: Path) -> None:
     reports = project / REPORTS
 
     done = launch.module("planc_runtime.report", str(reports), cwd=project)
@@ -93,7 +85,9 @@ def test_the_reports_can_be_rebuilt_with_their_failures(
     assert TOTALS[release.name] in done.stdout, done.stdout + done.stderr
     assert verdicts(reports) == verdicts(release / REPORTS)
     page = (reports / "recovery/stores/index.html").read_text("utf-8")
-    assert [test for test in digests if title(reports / SCENARIOS / test) not in page] == []
+    titles = [title(each) for each in (reports / SCENARIOS).iterdir()]
+    assert titles
+    assert [each for each in titles if each not in page] == []
     assert [text for text in FAILURE_TEXTS[release.name] if text not in page] == []
 
 

@@ -49,6 +49,7 @@ from planc.emit.unit_literals import UNITS, units_of
 from planc.model.scenario_facts import marked_reasons
 from planc_host.bundled_libraries import is_bundled
 from planc_vocabulary.format_versions import MODULE
+from planc_vocabulary.simulator_versions import FIRST
 
 LibraryPathOf = Callable[[str], str]
 """Maps a library's path to the path of its module, relative to the module that loads it.
@@ -237,7 +238,9 @@ class _PlanModule(ModuleBuilder):
         arguments += constants(
             {"severity": node.severity, "timeout": node.timeout, "seed": node.seed}
         )
-        arguments += constants({"simulator": node.simulator, "stress": node.stress})
+        arguments += constants(
+            {"simulator": _origin_of_seed(self.plan, node), "stress": node.stress}
+        )
         arguments += [keyword("only_on", strings(node.only_on))] if node.only_on else []
         if node.skip_on:
             skipped = {name: entry(name, Constant(reason)) for name, reason in node.skip_on}
@@ -322,3 +325,15 @@ def signature(head: str, parameters: list[str], returns: str) -> list[str]:
     if fits(line) or not parameters:
         return [line]
     return [f"{head}(", *(f"    {each}," for each in parameters), f") -> {returns}:"]
+
+
+def _origin_of_seed(plan: m.Plan, scenario: m.Scenario) -> int | None:
+    """Return the simulator that a scenario's seed is from, unless the plan's header says that.
+
+    `allow fixed-seed` marks a regression test. Without a version, as in the earliest findings,
+    nothing shows that its seed still repeats its run.
+    """
+    if scenario.simulator or plan.simulator or (scenario.seed is None and plan.seed is None):
+        return scenario.simulator
+    is_saved = any(each.rule == "fixed-seed" for each in (*plan.allows, *scenario.allows))
+    return FIRST if is_saved else None

@@ -57,12 +57,7 @@ async def ask_once(
             await open_connection(connection, endpoint.address, endpoint.port, None, endpoint.tls)
             if not connection.idle:
                 raise NoResponse("the server closed the connection before the request was sent")
-            head, end, body = data.partition(b"\r\n\r\n")
-            if body:
-                # The simulator draws a delay for each write, so pinned seeds depend on there being
-                # two writes.
-                connection.write(head + end)
-            response: HttpResponse = await connection.ask(body or data)
+            response: HttpResponse = await connection.ask(data)
             return response
     finally:
         connection.abort()

@@ -89,4 +89,6 @@ class Test:
     name: str
     node_id: str = ""
     repeat: int = 0
+    repeats: int = 1
+    """The number of repetitions that the scenario gets."""
     __test__ = False

@@ -19,6 +19,7 @@ from planc_runtime.engine.scenario_folder import (
     set_aside,
     writing,
 )
+from planc_runtime.engine.seed_choice import first_seed, has_earlier_seed
 from planc_runtime.engine.single_run import run_once
 from planc_runtime.engine.state.failed_systems import remember_failure
 from planc_runtime.engine.summary.early_endings import record_failed_clean_up
@@ -49,9 +50,29 @@ def run_scenario(
 
     Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc.
     """
-    run = partial(_run_and_join, declaration, parameters, options, test)
     # A hunt asks what happens at the very step, and a control must repeat the run that it compares.
     is_exact = options.stop_at is not None or options.survey or options.control is not None
+    is_held = options.hold_fd is not None
+    if is_exact or is_held or not has_earlier_seed(declaration, options):
+        return _run_seed(declaration, parameters, options, test, is_exact=is_exact)
+    from planc_runtime.engine.further_seeds import run_with_further_seeds
+
+    def run(distance: int) -> tuple[ScenarioSummary, Path]:
+        moved = replace(options, seed=first_seed(declaration, options) + distance)
+        return _run_seed(declaration, parameters, moved, test, is_exact=False)
+
+    return run_with_further_seeds(run, test)
+
+
+def _run_seed(
+    declaration: ScenarioDeclaration,
+    parameters: Mapping[str, Any],
+    options: Options,
+    test: Test,
+    *,
+    is_exact: bool,
+) -> tuple[ScenarioSummary, Path]:
+    run = partial(_run_and_join, declaration, parameters, options, test)
     if is_exact or NEIGHBOURING_STEPS not in declaration.all_tags:
         return run(None)
     from planc_runtime.engine.fallback_runs import run_with_fallback

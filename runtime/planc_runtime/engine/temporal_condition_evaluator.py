@@ -112,8 +112,6 @@ class Conditions:
         self, condition: Any, within: float, since: float, on_miss: OnMiss = None
     ) -> tuple[float | None, Sample, str]:
         """Like `becomes_true`, but end early, and say why, if the condition needs a dead node."""
-        if not self.topology.world.real_time:
-            return *await self.becomes_true(condition, within, since), ""
         began, early_end = self.context.now(), asyncio.timeout(None)
 
         async def end_if_dead() -> None:

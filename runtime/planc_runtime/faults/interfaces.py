@@ -80,7 +80,7 @@ class FaultTopology(Protocol):
     @property
     def hang_up_switches(self) -> Switches: ...
     @property
-    def reply_cuts(self) -> ReplyCuts | None:
+    def reply_cuts(self) -> ReplyCuts:
         """None if the clients must not know of the faults."""
 
     @property

@@ -65,7 +65,7 @@ def begin_cuts(
     topology: FaultTopology, nodes: Sequence[Any], ports: Mapping[str, int] | None = None
 ) -> Callable[[], None]:
     """Record a fault of some nodes or mocks, with the port of each if it is limited to one."""
-    if topology.reply_cuts is None or not nodes:
+    if not nodes:
         return lambda: None
     hit = (node for node in nodes if not node.is_mock and (not ports or node.machine in ports))
     return topology.reply_cuts.begin((node.host, (ports or {}).get(node.machine)) for node in hit)

@@ -1,7 +1,7 @@
 """Links between the processes that form one session.
 
 A client takes a new process number after an unknown outcome, but what it has written or read still
-binds it. The links are stored beside the history, whose bytes a pinned seed must keep.
+binds it. The links are stored beside the history.
 """
 
 from __future__ import annotations

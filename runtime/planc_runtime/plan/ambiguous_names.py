@@ -14,7 +14,7 @@ IS_KEY = ContextVar("planc_is_key", default=False)
 def stable_text(describe: Callable[[], str]) -> str:
     """Return a description without those prefixes, as the key of a random stream or a baseline.
 
-    Pinned seeds and stored baselines depend on it.
+    A cluster that is added to a plan then changes neither.
     """
     token, key_token = AMBIGUOUS_NAMES.set(frozenset()), IS_KEY.set(True)
     try:

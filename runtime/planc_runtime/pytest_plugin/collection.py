@@ -144,6 +144,15 @@ def planc_repeat(request: pytest.FixtureRequest) -> int:
     return int(getattr(request, "param", 0))
 
 
+def repetitions(config: pytest.Config, declaration: ScenarioDeclaration) -> int:
+    """Return the number of times that each row of a scenario runs."""
+    repeat: int = config.getoption("planc_repeat")
+    rate = rate_in((*declaration.plan.tags, *declaration.tags))
+    if rate is None or request_of(config).is_trial:
+        return repeat
+    return max(repeat, rate.passes_needed)
+
+
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Create one test for each table row and each repetition."""
     declaration = declaration_of(metafunc)
@@ -152,10 +161,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     for names, rows in declaration.parameters:
         cases = [_case(metafunc.config, declaration, row) for row in rows]
         metafunc.parametrize(names, cases, ids=[_case_id(row) for row in rows])
-    repeat = metafunc.config.getoption("planc_repeat")
-    rate = rate_in((*declaration.plan.tags, *declaration.tags))
-    if rate is not None and not request_of(metafunc.config).is_trial:
-        repeat = max(repeat, rate.passes_needed)
+    repeat = repetitions(metafunc.config, declaration)
     if repeat > 1:
         metafunc.fixturenames.append(REPEAT)
         ids = [f"{REPEAT}{number}" for number in range(repeat)]

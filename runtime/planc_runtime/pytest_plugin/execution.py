@@ -19,6 +19,7 @@ from _pytest.skipping import xfailed_key
 
 from planc_host.startup_tuning import resume_collections, session_variables
 from planc_host.text_sanitizer import sanitize
+from planc_runtime.pytest_plugin.collection import repetitions
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc
 from planc_runtime.pytest_plugin.report_folders import plan_of, settings_of
@@ -101,7 +102,7 @@ def folder_of(item: pytest.Function, options: Options | None = None) -> Path:
 
     declaration = imported_declaration(item)
     options = options or options_of(item, declaration)
-    return scenario_folder(declaration.plan.key, _test(item), options)
+    return scenario_folder(declaration.plan.key, _test(item, declaration), options)
 
 
 def write_initial_summary(
@@ -110,7 +111,7 @@ def write_initial_summary(
     from planc_runtime.engine.scenario_folder import copy_plan, reset_folder
     from planc_runtime.engine.summary.initial_summary import initial_summary, write_masked
 
-    test, folder = _test(item), folder_of(item, options)
+    test, folder = _test(item, declaration), folder_of(item, options)
     item.stash[_FOLDER] = str(folder)
     reset_folder(folder)
     write_masked(
@@ -195,7 +196,7 @@ def _run_in_turn(
 
     config, scenario = (
         item.config,
-        (declaration, _parameters(item, declaration), options, _test(item)),
+        (declaration, _parameters(item, declaration), options, _test(item, declaration)),
     )
     # An exclusive scenario would wait forever for the fixture of its own pytest session.
     if options.backend == "sim" or options.stays_up:
@@ -330,10 +331,12 @@ def _parameters(item: pytest.Function, declaration: ScenarioDeclaration) -> dict
     return {name: values[name] for name in declaration.columns}
 
 
-def _test(item: pytest.Function) -> Test:
+def _test(item: pytest.Function, declaration: ScenarioDeclaration) -> Test:
     from planc_runtime.engine.options import Test
 
-    return Test(test_name(item), item.nodeid, repetition_of(item))
+    return Test(
+        test_name(item), item.nodeid, repetition_of(item), repetitions(item.config, declaration)
+    )
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)

@@ -24,6 +24,7 @@ def describe(summary: ScenarioSummary) -> str:
     lines += failure_text(summary).splitlines()
     lines += [f"network of {condition}" for condition in summary.conditions]
     lines += excuse_lines(summary)
+    lines += filter(None, [summary.seed_search])
     lines += (each for each in summary.remarks if not summary.is_routine(each))
     if summary.replay:
         lines += ["", f"replay: {summary.replay}"]

@@ -371,6 +371,8 @@ class ScenarioSummary(Record):
     """The remarks of the type `Routine`, which JSON cannot tell from other strings."""
     old_programs: list[str] = Field(default_factory=list)
     """The remarks on programs that are older than their source."""
+    seed_search: str = ""
+    """The seeds that were tried, if the plan's seed is from an earlier simulator."""
     statements: list[StatementSummary] = Field(default_factory=list)
     """All statements of the scenario's body, in the plan's order."""
     parts: list[PartSummary] = Field(default_factory=list)
@@ -442,6 +444,7 @@ class ScenarioSummary(Record):
         return [
             *([f"{killed} outlived the stop signal, and needed SIGKILL"] if killed else []),
             *([f"known bug{only}: {self.known_bug}"] if is_unsaid else []),
+            *([self.seed_search] if self.seed_search else []),
             *([self.carried] if self.carried else []),
             *(f"attempt {n} failed: {text}" for n, text in enumerate(self.earlier_attempts, 1)),
             *(each.remark for each in self.discarded_runs),

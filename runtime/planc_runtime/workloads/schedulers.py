@@ -70,7 +70,7 @@ class ClosedLoop:
         self._pause(client, now, max(self._think, BACK_OFF))
 
     def _pause(self, client: Client, now: float, seconds: float) -> None:
-        if self._run.spec.ends_on_time and now + seconds >= self._end_time:
+        if now + seconds >= self._end_time:
             asyncio.get_running_loop().call_later(max(0.0, self._end_time - now), self._retire)
         else:
             client.wake(seconds)

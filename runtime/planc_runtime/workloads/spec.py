@@ -167,8 +167,6 @@ class LoadSpec:
     """True if a clump has at most two operations."""
     shares_keys: bool = False
     """True if an operation may take the key of another. Otherwise the plan may rely on its keys."""
-    ends_on_time: bool = False
-    """False if the load also waits for its clients' last `think`, as the histories of seeds do."""
     cluster_tag: ClusterTag = NO_CLUSTER
     """The cluster that receives its operations."""
     probes_sides: bool = False

@@ -62,8 +62,7 @@ def test_each_node_of_a_cluster_is_read(run, check, behaviour, setup, verdict, w
     assert words in reason
 
 
-@pytest.mark.usefixtures("paced")
-@pytest.mark.parametrize("case", list(NODES)[:-1])
+@pytest.mark.parametrize("case", NODES)
 def test_a_check_that_can_end_early_reads_each_node(run, case):
     behaviour, setup, verdict, words = NODES[case]
     check = CHECKS["appears"].replace("exactly", "at least")
@@ -107,7 +106,6 @@ def test_a_source_that_alternates_fails_unless_it_catches_up(run, check, period)
         assert found == verdict, (phase, reason)
 
 
-@pytest.mark.usefixtures("paced")
 @pytest.mark.parametrize("check", BALANCED.values(), ids=BALANCED)
 def test_a_check_that_can_end_early_sees_a_source_alternate(run, check):
     check = check.replace("exactly", "at least")

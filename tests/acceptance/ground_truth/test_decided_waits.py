@@ -153,7 +153,6 @@ scenario "cell" {
 """
 
 
-@pytest.mark.usefixtures("paced")
 @pytest.mark.parametrize(
     ("key", "verdict"), [("result", "passed"), ("v", "failed"), ('"all"', "failed")]
 )

@@ -6,7 +6,7 @@ import pytest
 
 from .runner import run_plan
 
-pytestmark = [pytest.mark.process, pytest.mark.usefixtures("paced")]
+pytestmark = pytest.mark.process
 
 PLAN = """plan "Footprints" { stress off }
 service shop {

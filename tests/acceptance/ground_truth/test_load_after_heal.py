@@ -51,7 +51,6 @@ workload traffic on store {
   think   100ms
 }
 scenario "s" {
-  simulator VERSION
   stress off
   run traffic for 12s { at 1s pause n3 for 3s }
   expect availability > 50%
@@ -59,11 +58,11 @@ scenario "s" {
 """
 
 
-@pytest.mark.parametrize(("version", "nodes"), [(12, ["n1", "n2", "n3"]), (11, ["n1", "n3"])])
-def test_the_clients_of_a_node_that_a_fault_has_silenced_return(tmp_path, version, nodes):
-    run_plan(tmp_path, PLAN.replace("VERSION", str(version)), files={"forwarding.py": SERVICE})
+def test_the_clients_of_a_node_that_a_fault_has_silenced_return(tmp_path):
+    run_plan(tmp_path, PLAN, files={"forwarding.py": SERVICE})
 
     [history] = tmp_path.glob("reports/**/history.jsonl")
     operations = map(json.loads, history.read_text().splitlines())
     late = Counter(each["node"] for each in operations if each.get("invoked", 0) > 10)
-    assert sorted(node for node, count in late.items() if count > late.total() / 4) == nodes
+    used = sorted(node for node, count in late.items() if count > late.total() / 4)
+    assert used == ["n1", "n2", "n3"]

@@ -57,9 +57,6 @@ def _block(
     process: Process = endpoint.process
     began = process.now()
     yields = getattr(endpoint, "is_blocking_client", False) and timeout_of(sock, flags) != 0
-    if yields:
-        # Saved seeds rely on each such call taking one task number and one scheduling delay.
-        hash(process.loop.create_future())
     while (result := attempt()) is None:
         timeout = timeout_of(sock, flags)
         if timeout == 0:

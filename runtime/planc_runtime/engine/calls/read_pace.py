@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator
-from contextlib import AbstractAsyncContextManager, nullcontext
+from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
@@ -48,21 +48,16 @@ def retry_pause(within: float) -> float:
 @dataclass(slots=True)
 class ReadPace:
     now: Callable[[], float]
-    is_on: bool
-    """False on the simulator, where a seed must keep its history and waiting costs nothing."""
     is_sparing: bool = False
     """True after an aimed load, which shows the records that deserve the reads."""
     _slots: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(CONCURRENCY))
     _nodes: dict[str, ReadPace] = field(default_factory=dict)
-    _waits: bool = field(init=False)
+    _waits: bool = field(init=False, default=True)
     """False once a limiter has outlasted the patience."""
-
-    def __post_init__(self) -> None:
-        self._waits = self.is_on
 
     def of_node(self, node: str) -> ReadPace:
         """Return the pace of the reads of one node, which must not hold up others if it hangs."""
-        pace = ReadPace(self.now, self.is_on, self.is_sparing)
+        pace = ReadPace(self.now, self.is_sparing)
         return self._nodes.setdefault(node, pace) if node else self
 
     def polls_all(self, keys: int) -> bool:
@@ -71,7 +66,7 @@ class ReadPace:
 
     def slot(self) -> AbstractAsyncContextManager[object]:
         """Return the permission to read one key."""
-        return self._slots if self.is_on else nullcontext()
+        return self._slots
 
     async def for_each(
         self,

@@ -61,13 +61,11 @@ class Lookups:
         `awaited` has the lookups whose answer must still change. With `watches`, a few others are
         read again too.
         """
-        if not self.pace.is_on:
-            self._latest.clear()
         self.has_failed = False
 
         def turns() -> Iterator[Hashable]:
             for key in self._order(steps, awaited, is_due=is_due, watches=watches):
-                if self.pace.is_on and not is_due and self.pace.now() >= self.deadline:
+                if not is_due and self.pace.now() >= self.deadline:
                     return
                 is_last = self.has_failed
                 yield key
@@ -110,6 +108,6 @@ class Lookups:
 
     def _concurrency(self, steps: Mapping[Hashable, Step]) -> int:
         tokens = (each.arguments[0].token for each in steps.values() if each.kind == "call")
-        if self.pace.is_on and any(each is not None and not each.once for each in tokens):
+        if any(each is not None and not each.once for each in tokens):
             return min(CONCURRENCY, 1 + len(steps) // _LOOKUPS_PER_LOGIN)
         return CONCURRENCY

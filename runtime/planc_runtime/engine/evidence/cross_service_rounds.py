@@ -42,9 +42,7 @@ class Rounds:
 
     async def read(self, pairs: Sequence[Pair]) -> None:
         """Read each pair of calls at least once."""
-        if not self.pace.is_on:
-            await self.pace.for_each(iter(pairs), self._compare)
-        elif not self.is_keyed:
+        if not self.is_keyed:
             for each in pairs:
                 await self._compare(each)
         else:

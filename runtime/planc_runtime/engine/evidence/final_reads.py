@@ -105,9 +105,7 @@ class FinalReads:
         return reasons[0] if reasons else None
 
     def _known_server(self, workload: Workload, reader: KeyReader) -> str | None:
-        """A simulation waits for free, and its seeds must keep their histories."""
-        if not self.world.real_time:
-            return None
+        """Return the node at which to begin, if the others are known to refuse reads."""
         from planc_runtime.engine.evidence.refusing_followers import leader_if_followers_refuse
 
         # The only client of a short load may never have asked a follower, but another load has.
@@ -148,8 +146,7 @@ class FinalReads:
         if self.reserved_keys.has_fixed_keys(workload):
             return Probe()
         cluster, began = workload.on.name, self.phases.now()
-        # A simulation waits for free, and its seeds must keep their histories.
-        is_repeat = self.world.real_time and self.phases.waited_in_vain(cluster) > 0
+        is_repeat = self.phases.waited_in_vain(cluster) > 0
         probe = await reader.probe(is_awaited=not (is_repeat and self.recorder.is_decided))
         if probe.error:
             self.phases.add_vain_wait(cluster, began)

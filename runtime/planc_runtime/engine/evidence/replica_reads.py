@@ -77,17 +77,13 @@ async def read_each_replica(
 
 
 async def _answers_of_each(reader: KeyReader, keys: _Keys) -> dict[str, list[Operation]]:
-    """Ask real nodes side by side. A simulation asks in turn, so that its seeds keep their runs."""
+    """Ask the nodes side by side, so that a silent one does not hold up the others."""
     reads: dict[str, list[Operation]] = {node: [] for node in reader.running_nodes}
 
-    async def ask(nodes: Iterable[str]) -> None:
-        for node in nodes:
-            reads[node] = await _answers(reader, keys, node)
+    async def ask(node: str) -> None:
+        reads[node] = await _answers(reader, keys, node)
 
-    if reader.world.real_time:
-        await run_concurrently(ask([node]) for node in reads)
-    else:
-        await ask(reads)
+    await run_concurrently(map(ask, reads))
     return reads
 
 

@@ -115,7 +115,7 @@ class LoadRunner:
         """Drive a workload and return its statistics. See `workloads.drive` for `seconds` and
         `until`.
         """
-        spec = replace(self._spec(workload, rate), ends_on_time=self.topology.world.real_time)
+        spec = self._spec(workload, rate)
         _check_limits(spec, seconds if until is None else None)
         spec = replace(spec, values=replace(spec.values, generated=generated))
         spec = self.reserved_keys.with_evidence(spec, workload, seconds)

@@ -48,8 +48,7 @@ class Topology:
     has_several_clusters: bool = False
     """It includes clusters that start later, because a node's display name must never change."""
     hang_up_switches: Switches = field(init=False, default_factory=dict)
-    reply_cuts: ReplyCuts | None = field(init=False, default=None)
-    """None in a simulation, where a seed keeps the history that it had before this record."""
+    reply_cuts: ReplyCuts = field(init=False, default_factory=ReplyCuts)
     moving_names: dict[str, MovingName] = field(init=False, default_factory=dict)
     ambiguous_names: set[str] = field(init=False, default_factory=set)
     """The names that nodes of several clusters have."""
@@ -59,7 +58,6 @@ class Topology:
     """The branches of the scenario that have a statement which may start a node."""
 
     def __post_init__(self) -> None:
-        self.reply_cuts = ReplyCuts() if self.world.real_time else None
         if self.has_earlier_data or (isinstance(self.world, SharesData) and self.world.shares_data):
             # It must not depend on the seed, because a replay needs fresh keys too.
             self.key_suffix = f"-{os.urandom(4).hex()}"
@@ -80,16 +78,13 @@ class Topology:
             task = spawn()
         finally:
             _BLOCKED.reset(token)
-        if may_start and self.world.real_time:
+        if may_start:
             self._starters[branch] = task
             task.add_done_callback(lambda _: self._starters.pop(branch))
 
     def dead_nodes(self) -> list[ClusterNode]:
-        """Return the nodes that have exited by themselves, and that nothing starts during a wait.
-
-        A simulation has none, because it waits for free and its seeds must keep their histories.
-        """
-        if not self.world.real_time or self._starters.keys() - _BLOCKED.get():
+        """Return the nodes that have exited by themselves, and that nothing starts in a wait."""
+        if self._starters.keys() - _BLOCKED.get():
             return []
         crashed = (each for each in self.nodes() if each.state is NodeState.CRASHED)
         return [each for each in crashed if not (each.killed or each.external or each.restarting)]
@@ -113,11 +108,10 @@ class Topology:
         nodes = self.nodes_of(cluster)
         return nodes[0].cluster_tag if nodes else ClusterTag(cluster, self.has_several_clusters)
 
-    def watched_cuts(self) -> ReplyCuts | None:
+    def watched_cuts(self) -> ReplyCuts:
         """Return the record of cut replies, for a client that may run in a forked process."""
-        if self.reply_cuts is not None:
-            for node in self.nodes():
-                self.reply_cuts.register(node.host, node.placement.ports.values())
+        for node in self.nodes():
+            self.reply_cuts.register(node.host, node.placement.ports.values())
         return self.reply_cuts
 
     def node_on(self, host: str) -> ClusterNode:

@@ -143,11 +143,8 @@ class LoadExtension:
                     overdue.append(self._verdict(problem, heal))
             return problems
 
-        # The bursts are in the history of a pinned seed, so a simulation never ends them early.
         longest = Schedule(seconds_left(healings.topology.nodes(), healed), _PAUSE, _PAUSE)
-        lasting = await retries.lasting(
-            attempt, longest, is_final=lambda _: overdue and not retries.is_simulated
-        )
+        lasting = await retries.lasting(attempt, longest, is_final=lambda _: overdue)
         if overdue and not self.recorder.has_failed:
             return overdue[0]
         return self._verdict(lasting[0], healed) if lasting else None

@@ -67,8 +67,6 @@ class StartWaiter:
 
         That exit has failed the scenario, and a set-up or a probe may wait for it for minutes.
         """
-        if not self.topology.world.real_time:
-            return await start
         early_end = asyncio.timeout(None)
         watcher = asyncio.create_task(self._find_stranded(nodes, early_end), name="stranded")
         try:
@@ -80,7 +78,6 @@ class StartWaiter:
             raise StepFailed(watcher.result()) from None
         finally:
             watcher.cancel()
-        return None
 
     async def _find_stranded(self, nodes: Sequence[ClusterNode], end: asyncio.Timeout) -> str:
         while True:

@@ -399,8 +399,7 @@ class BlockRunner:
 
     def _starts_slowly(self, workload: Workload) -> bool:
         """Programs can take seconds to start, and so can the password hashes of logins."""
-        logs_in = workload.client.token is not None and self.recorder.summary.simulator is None
-        return logs_in or workload.client.program is not None
+        return workload.client.token is not None or workload.client.program is not None
 
     def _cut_off(self, injector: FaultInjector, record: BlockRecord, *, early: bool) -> None:
         """Report the statements that the end of the block leaves unexecuted."""

@@ -10,6 +10,7 @@ from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine import replay_command
 from planc_runtime.engine.nodes.template_rendering import plain, render_template
 from planc_runtime.engine.options import Options, Test
+from planc_runtime.engine.seed_choice import first_seed
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration, with_cluster_names
 from planc_runtime.plan.scope import Scope
@@ -28,8 +29,7 @@ def initial_summary(
 ) -> ScenarioSummary:
     """Return the summary of a scenario that is about to start."""
     plan = declaration.plan
-    seeds = (options.seed, declaration.seed, plan.seed, 0)
-    seed = next(seed for seed in seeds if seed is not None) + test.repeat
+    seed = first_seed(declaration, options) + test.repeat
     parameters = with_cluster_names(parameters)
     scope = Scope(dict(parameters))
     summary = ScenarioSummary(

@@ -113,7 +113,7 @@ class AppearancePolls:
     def _attempts(self, due_polls: int) -> int:
         """Among many lookups, a few may each fail once, so each lookup has its own attempts."""
         lookups = self.lookups
-        return lookups.attempts if lookups.pace.is_on and lookups.has_failed else due_polls
+        return lookups.attempts if lookups.has_failed else due_polls
 
     async def _pause(self, state: _State, pause: float) -> bool:
         """Sleep until the next poll, and return whether that poll is at the deadline."""
@@ -128,7 +128,7 @@ class AppearancePolls:
 
     def _may_end(self) -> bool:
         """Return whether nothing is under way that could fail a check whose rows have appeared."""
-        if not (self.lookups.pace.is_on and self.wanted.only_awaits) or self.is_disturbed():
+        if not self.wanted.only_awaits or self.is_disturbed():
             return False
         return self.is_hurried or not may_be_refuted(self._visible_requests(), self.rule)
 
@@ -180,7 +180,7 @@ class AppearancePolls:
         if not is_lookup(self.wanted):
             began, (results,) = await lookups.pace.read(lookups.reader, query)
             return [Read(query, results, began)]
-        awaited = self._findings().awaited if lookups.pace.is_on and self.snapshots else []
+        awaited = self._findings().awaited if self.snapshots else []
         open_operations, open_keys = {id(each.operation) for each in awaited}, set[Hashable]()
         steps: dict[Hashable, Step] = {}
         for each in self.requests():

@@ -482,10 +482,9 @@ class CrossServiceChecks:
             comparison = Comparison(since, within, columns, is_shared, is_queued=keyed)
             subjects.append(ComparedPart(_names(first, second), comparison, last))
             compared.append(Pair(first, second, comparison))
-        if self.pace.is_on:
-            # A cache is most likely stale after an unknown outcome, and its entries expire.
-            places = sorted(range(len(subjects)), key=lambda at: not _is_unknown(subjects[at]))
-            compared = [compared[at] for at in places]
+        # A cache is most likely stale after an unknown outcome, and its entries expire.
+        places = sorted(range(len(subjects)), key=lambda at: not _is_unknown(subjects[at]))
+        compared = [compared[at] for at in places]
         rounds = Rounds(self.reader, self.pace, since, within, keyed)
         pending, pauses = compared, pauses_for(within)
         while pending:

@@ -132,11 +132,10 @@ def _cross_service_checks(
         run.extender,
         evidence.sources,
         evidence.replicas,
-        ReadPace(run.context.now, is_on=run.world.real_time, is_sparing=run.config.is_aimed),
+        ReadPace(run.context.now, is_sparing=run.config.is_aimed),
         CrossServiceNotes(run.recorder.summary),
         dead_nodes(),
-        # A simulation waits for free, and its seeds must keep their histories.
-        is_hurried=run.config.is_hurried and run.world.real_time,
+        is_hurried=run.config.is_hurried,
     )
 
 

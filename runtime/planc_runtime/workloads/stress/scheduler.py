@@ -104,7 +104,7 @@ class _ClosedLoop(_OpenLoop):
         # The time for which the operation was held counts as thinking, which keeps the rate.
         pause = max(self._run.spec.think - (turn.began - turn.due), back_off)
         if pause > 0 and not self._stopped:
-            delay = min(pause, self._end - now) if self._run.spec.ends_on_time else pause
+            delay = min(pause, self._end - now)
             asyncio.get_running_loop().call_later(delay, self._on_due, now + pause)
         else:
             self._on_due(now)

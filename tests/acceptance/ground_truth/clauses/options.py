@@ -82,7 +82,7 @@ OPTIONS: dict[str, tuple[str, str, Callable[[Observed], object]]] = {
     "--on": ("-k gamma", "local", lambda run: run.scenarios[0]["backend"]),
     "--profile": ("-k beta", "twice", titles),
     "--seed": ("-k beta", "5", lambda run: run.requests),
-    "--simulator": ("-k beta", "1", lambda run: run.scenarios[0]["remarks"]),
+    "--simulator": ("-k beta", "1", lambda run: run.scenarios[0]["seed_search"]),
     "-k": ("", "beta", titles),
     "-m": ("", "quick", titles),
     "--phases": ("", "quick", titles),

@@ -37,6 +37,7 @@ from planc_vocabulary.hunt_faults import (
 )
 from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 from planc_vocabulary.rolled_back import FLUSH
+from planc_vocabulary.simulator_versions import CURRENT
 
 FINDING_TITLE_PREFIX = "Found by a hunt: "
 """Identifies saved findings, including those of earlier versions."""
@@ -80,7 +81,7 @@ def _print_as_written(trial: Trial, title: str, more_tags: Sequence[str]) -> str
     tags = dict.fromkeys((*written.tags, *more_tags))
     settings = [f"catches {trial.planted_bug}"] if trial.planted_bug else []
     settings += [f"tags {', '.join(tags)}"] if tags else []
-    settings += [f"seed {trial.seed}", f"simulator {trial.simulator}"]
+    settings += [f"seed {trial.seed}", f"simulator {CURRENT}"]
     return written.printed(trial.schedule, FINDING_TITLE_PREFIX + title, title, settings)
 
 
@@ -134,7 +135,7 @@ class _PlanPrinter:
         tags += [*_tags_of_faults(trial), *more_tags]
         body += [f"tags {', '.join(tags)}"] if tags else []
         body += [*map(text, base.settings)]
-        body += [f"seed {trial.seed}", f"simulator {trial.simulator}"]
+        body += [f"seed {trial.seed}", f"simulator {CURRENT}"]
         body += [f"timeout {_OPENING_TIMEOUT}"] if trial.episode and trial.earlier else []
         body += [f"allow {rule} {literal(reason)}" for rule, reason in allowed_rules]
         body += ["", *(_joined(text(each)) for each in trial.invariants)]

@@ -28,7 +28,6 @@ from planc.syntax import parse
 from planc.syntax.traversal import substitute, with_fields
 from planc_runtime.results.events import Event, WorkloadEvent
 from planc_runtime.results.summary import ScenarioSummary
-from planc_vocabulary.simulator_versions import CURRENT
 
 
 def trial_as_written(
@@ -53,7 +52,6 @@ def trial_as_written(
         load_duration=None,
         seed=summary.seed,
         planted_bug=summary.planted,
-        simulator=summary.simulator or CURRENT,
         is_as_written=True,
     )
 
@@ -104,7 +102,6 @@ def trial_from_run(
         seed=summary.seed,
         invariants=base.invariants,
         planted_bug=planted_bug,
-        simulator=summary.simulator or CURRENT,
     )
 
 

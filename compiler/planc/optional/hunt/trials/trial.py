@@ -12,7 +12,6 @@ from planc.optional.hunt.schedules.fault_schedule import Schedule
 from planc.syntax import nodes as n
 from planc.vocabulary.incidents import Incident
 from planc_runtime.results.failure_points import Exploration
-from planc_vocabulary.simulator_versions import CURRENT
 
 
 class FaultScript(NamedTuple):
@@ -56,8 +55,6 @@ class Trial:
     invariants: tuple[n.Node, ...] = ()
     """The invariants to check in addition to the base scenario's steps."""
     planted_bug: str | None = None
-    simulator: int = CURRENT
-    """The version of the simulator for which the seed is valid."""
     extra_kind: str = ""
     """The kind of fault that was tried although the plans do not claim to tolerate it."""
     stop_at: n.Node | None = field(default=None, compare=False)

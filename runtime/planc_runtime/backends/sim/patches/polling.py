@@ -6,7 +6,6 @@ import errno
 import math
 import select
 import selectors
-import sys
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 from select import POLLERR, POLLHUP, POLLIN, POLLNVAL, POLLOUT, POLLPRI
@@ -25,8 +24,6 @@ T = TypeVar("T")
 _DEFAULT_EVENTS = POLLIN | POLLPRI | POLLOUT
 _SELECTED = ((POLLIN, POLLHUP | POLLERR), (POLLOUT, POLLERR), (POLLPRI, 0))
 """The requested and the implied events of the three sets of select(2)."""
-_CONNECTION_POOLS = ("urllib3.util.wait", "httpcore._utils")
-"""These see an idle blocking connection as closed and reconnect. Saved seeds rely on that."""
 _EPOLLET, _EPOLLONESHOT = 1 << 31, 1 << 30
 real_epoll: Any = getattr(select, "epoll", None)
 
@@ -114,10 +111,6 @@ class Poll:
 
     def poll(self, timeout: float | None = None) -> list[tuple[int, int]]:
         table, masks = self._process.loop.sockets, dict(self._masks)
-        if timeout == 0 and sys._getframe(1).f_globals.get("__name__") in _CONNECTION_POOLS:
-            pooled = [each for each in masks if getattr(table.at(each), "is_blocking_client", 0)]
-            if pooled:
-                return [(number, POLLHUP) for number in pooled]
 
         def scan() -> list[tuple[int, int]]:
             found = ((number, table.events(number, mask)) for number, mask in masks.items())

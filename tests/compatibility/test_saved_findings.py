@@ -1,0 +1,36 @@
+"""The findings that earlier releases saved fail with their bug, and pass without it."""
+
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+
+from support import launch
+
+pytestmark = pytest.mark.process
+
+FINDINGS = sorted(Path(__file__).parent.glob("*_release/plans/found/*.plan"))
+
+
+@pytest.mark.parametrize("finding", FINDINGS, ids=lambda path: path.parents[2].name)
+def test_a_finding_shows_its_bug(tmp_path, finding):
+    release = finding.parents[2]
+    unused = shutil.ignore_patterns("stored", "generated")
+    project = shutil.copytree(release, tmp_path / "project", ignore=unused)
+
+    def run(reports, *options):
+        plan = str(finding.relative_to(release))
+        done = launch.planc("run", plan, "--on", "sim", "--reports", reports, *options, cwd=project)
+        paths = list((project / reports).glob("found/*/scenarios/*/summary.json"))
+        assert len(paths) == 1, done.stdout + done.stderr
+        return done.returncode, json.loads(paths[0].read_text("utf-8"))
+
+    status, broken = run("broken", "--plant", "memory_only")
+    failed = [each["text"] for each in broken["expectations"] if each["result"] == "failed"]
+    assert status == 1
+    assert "expect history is linearizable" in failed
+
+    status, healthy = run("healthy")
+    assert (status, healthy["verdict"]) == (0, "passed")
+    assert "planc tried 20 seeds" in healthy["seed_search"]
