@@ -38,6 +38,8 @@ class Sender:
     def scheduler(self, run: LoadContext, faults: FaultReader | None) -> Scheduler:
         return ClosedLoop(run) if run.spec.rate is None else OpenLoop(run)
 
+    client: type[Client] = Client
+
 
 AS_DECLARED = Sender()
 
@@ -74,7 +76,7 @@ async def drive(
         run = LoadContext(spec, history.columns, clock, arguments, processes, load, tasks, done)
         scheduler = sender.scheduler(run, faults)
         seats = zip(connections, hosts, homings or [None] * len(hosts), strict=True)
-        clients = [Client(run, scheduler, *seat) for seat in seats]
+        clients = [sender.client(run, scheduler, *seat) for seat in seats]
         began = clock()
         scheduler.begin(clients, math.inf if seconds is None else began + seconds)
         if beside is not None:

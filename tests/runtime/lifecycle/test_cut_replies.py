@@ -43,9 +43,14 @@ def test_a_body_that_a_fault_has_ended_is_unknown(project: Project) -> None:
     assert any("cut their bodies short" in each for each in summary.remarks)
 
 
-def test_a_simulation_keeps_its_history_and_names_the_cut(project: Project) -> None:
-    assert project.run(STORE, CUTS.replace(" mid reply for 400ms", "")).verdict != "failed"
+def test_a_simulation_knows_which_bodies_it_has_cut(project: Project) -> None:
     summary = project.run(STORE, CUTS)
+    assert summary.verdict == "passed", describe(summary)
+    assert any("cut their bodies short" in each for each in summary.remarks)
+
+
+def test_a_failure_names_the_replies_that_were_cut(project: Project) -> None:
+    summary = project.run(STORE, f"{CUTS}; expect availability == 100%")
     assert summary.verdict == "failed"
     assert "were cut short by planc" in describe(summary)
 
