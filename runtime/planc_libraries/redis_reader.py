@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import Any, NamedTuple
 
 from planc_libraries.record_queries import Query, RecordReader, decoded, logins_for
-from planc_runtime.clients.redis_protocol import ErrorString, encode_command, parse_replies
+from planc_runtime.clients.redis_protocol import ErrorString, ReplyParser, encode_command
 from planc_vocabulary.products import REDIS
 
 _TIMEOUT, _BATCH = 10.0, 1000
@@ -40,6 +40,7 @@ class Connection:
     def __init__(self, address: str, port: int, logins: Sequence[tuple[str, str]]) -> None:
         """Connect with the first login that may list keys. Raises Refusal if there is none."""
         self._socket = socket.create_connection((address, port), _TIMEOUT)
+        self._parser = ReplyParser()
         try:
             for user, password in logins:
                 login = [("AUTH", *filter(None, (user, password)))] if password else []
@@ -58,16 +59,15 @@ class Connection:
         """Return the replies, among which an error is an ErrorString."""
         replies: list[Any] = []
         for start in range(0, len(commands), _BATCH):
-            batch, data = commands[start : start + _BATCH], b""
+            batch = commands[start : start + _BATCH]
             self._socket.sendall(b"".join(encode_command(tuple(each)) for each in batch))
             while len(replies) < start + len(batch):
                 if not (more := self._socket.recv(1 << 22)):
                     raise ConnectionResetError("the server closed the connection")
                 try:
-                    found, end = parse_replies(data := data + more, 0)
+                    replies += self._parser.values(more)
                 except ValueError:
                     raise ConnectionError("the server does not speak the protocol") from None
-                replies, data = replies + found, data[end:]
         return replies
 
     def command(self, *words: object) -> Any:

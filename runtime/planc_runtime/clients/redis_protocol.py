@@ -1,14 +1,18 @@
-"""Encoder and incremental parser for RESP, the Redis wire protocol."""
+"""Encoder of commands and parser of replies for RESP, the Redis wire protocol."""
 
 from __future__ import annotations
 
 import json
+from collections.abc import Iterator
 from functools import lru_cache
 from typing import Any, NamedTuple
 
+import hiredis
+
 from planc_runtime.interfaces.text_conversion import WrittenNumber
 
-MAX_LINE_SIZE = 1 << 16
+_INCOMPLETE = object()
+"""hiredis's default, False, is also a reply."""
 
 
 class RedisReply(NamedTuple):
@@ -19,57 +23,54 @@ class RedisReply(NamedTuple):
     """The text of an error reply."""
 
 
-class Incomplete(Exception):
-    """The reply is incomplete and needs at least `least` bytes in total."""
+class ErrorString(str):
+    """An error value, which can also be nested inside a reply."""
 
-    def __init__(self, least: int) -> None:
-        self.least = least
+    __slots__ = ()
 
 
 class ReplyParser:
-    """Parser for the consecutive replies of one connection."""
+    """Parser for the consecutive replies of one connection. Its methods raise ValueError."""
 
-    __slots__ = ("_held", "_wanted", "keep_alive")
+    __slots__ = ("_reader", "keep_alive")
 
     def __init__(self) -> None:
         self.keep_alive = True
-        self._held = bytearray()
-        self._wanted = 0
+        self._reader = hiredis.Reader(
+            # Its type demands an exception, but hiredis returns the value and never raises it.
+            replyError=ErrorString,  # type: ignore[arg-type]
+            encoding="utf-8",
+            errors="surrogateescape",
+            notEnoughData=_INCOMPLETE,
+        )
 
     def feed(self, data: bytes) -> RedisReply | None:
-        """Return the reply once it is complete. Raises ValueError if it is malformed."""
+        """Return the reply to a single command once it is complete."""
         if not data:
             raise ValueError("the server hung up without a reply")
-        if self._held:
-            self._held += data
-            if len(self._held) < self._wanted:
-                return None
-            data = bytes(self._held)
+        for value in self.values(data):
+            self.keep_alive = not self._reader.has_data()
+            return RedisReply(None, str(value)) if type(value) is ErrorString else RedisReply(value)
+        return None
+
+    def values(self, data: bytes) -> Iterator[Any]:
+        """Yield the replies that the data completes. An error is an ErrorString."""
+        self._reader.feed(data)
         try:
-            value, end = _read(data, 0)
-        except Incomplete as more:
-            self._wanted = more.least
-            self._held = self._held or bytearray(data)
-            return None
-        if self._held:
-            self._held = bytearray()
-        self.keep_alive = end == len(data)
-        return RedisReply(None, str(value)) if type(value) is ErrorString else RedisReply(value)
-
-
-def parse_replies(data: bytes, at: int) -> tuple[list[Any], int]:
-    """Return the complete replies from an offset on, and their end. An error is an ErrorString."""
-    found = []
-    try:
-        while True:
-            value, at = _read(data, at)
-            found.append(value)
-    except Incomplete:
-        return found, at
+            while (value := self._reader.gets()) is not _INCOMPLETE:
+                # After HELLO 3, a server may send messages that answer no command.
+                if type(value) is not hiredis.PushNotification:
+                    yield value
+        # The last two mean a map with a list as a key, and an absurd length.
+        except (hiredis.ProtocolError, TypeError, MemoryError):
+            raise ValueError(f"no reply of Redis: {data[:40]!r}") from None
 
 
 def parse_string_reply(data: bytes) -> str:
-    """Parse a complete reply that is a single string. Raises ValueError for any other reply."""
+    """Parse a complete reply that is a single string. Raises ValueError for any other reply.
+
+    The load's fast path calls this for each reply, and a new hiredis reader takes longer to create.
+    """
     size = len(data)
     begin = _BULK_PREFIXES[size] if size < len(_BULK_PREFIXES) else b""
     if begin and data.startswith(begin):
@@ -89,74 +90,6 @@ def _bulk_prefixes(longest: int) -> list[bytes]:
 
 
 _BULK_PREFIXES = _bulk_prefixes(1024)
-
-
-class ErrorString(str):
-    """An error value, which can also be nested inside a reply."""
-
-    __slots__ = ()
-
-
-def _read(data: bytes, at: int) -> tuple[Any, int]:
-    """Parse the value at an offset, and return it with its end offset."""
-    line = data.find(b"\r\n", at)
-    if line < 0:
-        if len(data) - at > MAX_LINE_SIZE:
-            raise ValueError("a line without an end")
-        raise Incomplete(len(data) + 1)
-    kind, payload, at = data[at : at + 1], data[at + 1 : line], line + 2
-    if kind == b"$":
-        size = int(payload)
-        if size < 0:
-            return None, at
-        end = at + size
-        if len(data) < end + 2:
-            raise Incomplete(end + 2)
-        return text_of(data[at:end]), end + 2
-    if kind == b"+":
-        return text_of(payload), at
-    if kind == b":":
-        return int(payload), at
-    if kind == b"-":
-        return ErrorString(payload.decode("utf-8", "replace")), at
-    if kind not in (b"*", b"~"):
-        return _read_resp3(kind, payload, data, at)
-    size = int(payload)
-    if size < 0:
-        return None, at
-    values = []
-    for _ in range(size):
-        value, at = _read(data, at)
-        values.append(value)
-    return values, at
-
-
-def _read_resp3(kind: bytes, line: bytes, data: bytes, at: int) -> tuple[Any, int]:
-    """Read one of the types that a server sends only after HELLO 3."""
-    match kind:
-        case b"_":
-            return None, at
-        case b"#":
-            return line == b"t", at
-        case b",":
-            return float(line), at
-        case b"(":
-            return int(line), at
-        case b"=" | b"!":
-            end = at + int(line)
-            if len(data) < end + 2:
-                raise Incomplete(end + 2)
-            text = text_of(data[at:end])
-            return ErrorString(text) if kind == b"!" else text.partition(":")[2], end + 2
-        case b"%" | b"|" | b">":
-            values = []
-            for _ in range(int(line) * (1 if kind == b">" else 2)):
-                value, at = _read(data, at)
-                values.append(value)
-            if kind == b"%":
-                return dict(zip(map(str, values[::2]), values[1::2], strict=True)), at
-            return _read(data, at)  # Attributes and pushes precede the reply.
-    raise ValueError(f"no reply of Redis: {data[:40]!r}")
 
 
 def text_of(data: bytes) -> str:

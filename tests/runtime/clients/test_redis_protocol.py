@@ -5,19 +5,21 @@ from __future__ import annotations
 import asyncio
 import itertools
 import random
+import re
 import time
 from contextvars import copy_context
 from dataclasses import replace
 from typing import Any
 
 import pytest
+import redis._parsers
 import redis.asyncio
 from hypothesis import given
 from hypothesis import strategies as st
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, connect
-from planc_runtime.clients.redis_protocol import ReplyParser, encode_command
+from planc_runtime.clients.redis_protocol import RedisReply, ReplyParser, encode_command
 from planc_runtime.engine.clients import factory
 from planc_runtime.history.history import History
 from planc_runtime.plan.entities import Operation
@@ -51,6 +53,7 @@ async def by_redis_py(reply: bytes) -> Any:
     connection = redis.asyncio.Connection(
         host="127.0.0.1", port=port, protocol=2,
         decode_responses=True, encoding_errors="surrogateescape", driver_info=None,
+        parser_class=redis._parsers._AsyncRESP2Parser,  # Its default would be hiredis too.
     )  # fmt: skip
     try:
         await connection.connect()
@@ -81,6 +84,31 @@ def test_a_reply_can_be_fragmented_anywhere(whole: bytes, cuts: list[int]) -> No
 
     edges = [0, *sorted(cuts), len(whole)]
     assert first([whole[a:b] for a, b in itertools.pairwise(edges)]) == first([whole])
+
+
+def test_a_push_is_no_reply_and_false_is_one() -> None:
+    parser = ReplyParser()
+    assert parser.feed(b">1\r\n+invalidate\r\n") is None
+    assert parser.feed(b"#f\r\n") == RedisReply(False)
+    assert parser.keep_alive
+
+
+def test_bytes_after_a_reply_end_the_connection() -> None:
+    parser = ReplyParser()
+    assert parser.feed(b"+OK\r\n$") == RedisReply("OK")
+    assert not parser.keep_alive
+
+
+@pytest.mark.parametrize("data", [b"HTTP/1.1 400 Bad Request\r\n", b"%1\r\n*0\r\n:1\r\n"])
+def test_a_malformed_reply_is_quoted(data: bytes) -> None:
+    with pytest.raises(ValueError, match=re.escape(f"no reply of Redis: {data!r}")):
+        ReplyParser().feed(data)
+
+
+def test_a_pipeline_yields_each_reply_once() -> None:
+    parser = ReplyParser()
+    assert list(parser.values(b":1\r\n-ERR no\r\n*2\r\n:2\r\n")) == [1, "ERR no"]
+    assert list(parser.values(b":3\r\n")) == [[2, 3]]
 
 
 def test_words_are_written_as_redis_py_writes_them() -> None:

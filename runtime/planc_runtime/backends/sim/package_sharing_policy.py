@@ -23,9 +23,9 @@ _TEST_TOOLS = frozenset(
 _STATELESS = frozenset({
     "aiohappyeyeballs", "aiohttp", "aiosignal", "annotated_types", "anyio", "attr", "attrs",
     "certifi", "charset_normalizer", "click", "dns", "exceptiongroup", "fastapi", "frozenlist",
-    "google", "greenlet", "grpc", "h11", "h2", "hpack", "httpcore", "httptools", "httpx",
-    "hyperframe", "idna", "lupa", "markupsafe", "msgpack", "multidict", "orjson", "propcache",
-    "pydantic", "pydantic_core", "rpds", "sniffio", "starlette", "typing_extensions",
+    "google", "greenlet", "grpc", "h11", "h2", "hiredis", "hpack", "httpcore", "httptools",
+    "httpx", "hyperframe", "idna", "lupa", "markupsafe", "msgpack", "multidict", "orjson",
+    "propcache", "pydantic", "pydantic_core", "rpds", "sniffio", "starlette", "typing_extensions",
     "typing_inspection", "ujson", "uvicorn", "uvloop", "websockets", "wsproto", "yaml", "yarl",
     "zstandard",
 })  # fmt: skip

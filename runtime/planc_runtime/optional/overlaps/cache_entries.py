@@ -17,7 +17,7 @@ from math import inf
 from typing import Any, NamedTuple
 
 from planc_runtime.clients.credentials import of_launch
-from planc_runtime.clients.redis_protocol import ErrorString, encode_command, parse_replies
+from planc_runtime.clients.redis_protocol import ErrorString, ReplyParser, encode_command
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.interfaces.backend import ReportsListeners
 from planc_runtime.optional.overlaps.runs import Runner
@@ -117,7 +117,7 @@ class _Connection:
 
     reader: asyncio.StreamReader
     writer: asyncio.StreamWriter
-    _data: bytes = b""
+    _parser: ReplyParser = field(default_factory=ReplyParser)
     _replies: list[Any] = field(default_factory=list)
 
     async def ask(self, *words: str | bytes) -> Any:
@@ -130,9 +130,7 @@ class _Connection:
                 data = await self.reader.read(_CHUNK)
             if not data:
                 raise ConnectionResetError
-            self._data += data
-            self._replies, end = parse_replies(self._data, 0)
-            self._data = self._data[end:]
+            self._replies += self._parser.values(data)
         if isinstance(reply := self._replies.pop(0), ErrorString):
             raise ValueError(reply)
         return reply
