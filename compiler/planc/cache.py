@@ -12,24 +12,16 @@ from __future__ import annotations
 
 import os
 
-# hashlib provides the same function but loads OpenSSL, which would dominate the startup time.
-from _blake2 import blake2b
-
 from planc_host.bundled_libraries import locate
+from planc_host.cache_files import ProjectCache, content_hash
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterable
     from typing import Any
 
-FORMAT = "planc-cache-1"
-FOLDER = os.path.join(".planc", "cache")
 _SOURCE_SUFFIXES = (".py", ".toml", ".json", ".lark", ".jinja")
 """Suffixes of the compiler files that affect its output."""
-
-
-def content_hash(data: bytes) -> str:
-    return blake2b(data, digest_size=16).hexdigest()
 
 
 _this_compiler: str | None = None
@@ -51,12 +43,9 @@ def compiler_hash() -> str:
     import planc_host
     import planc_vocabulary
 
-    digest = blake2b(digest_size=16)
-    for package in (planc, planc_formats, planc_grammar, planc_host, planc_vocabulary):
-        for root in package.__path__:
-            for line in _files(root):
-                digest.update(line)
-    return digest.hexdigest()
+    packages = (planc, planc_formats, planc_grammar, planc_host, planc_vocabulary)
+    roots = (root for package in packages for root in package.__path__)
+    return content_hash(b"".join(line for root in roots for line in _files(root)))
 
 
 def _files(root: str) -> list[bytes]:
@@ -140,26 +129,18 @@ class Cache:
     """A project's cache entries, keyed by plan path."""
 
     def __init__(self, inputs: Inputs) -> None:
-        self.folder = os.path.join(inputs.root, FOLDER)
+        self._entries = ProjectCache(inputs.root)
         self.inputs = inputs
         self.compiler = this_compiler()
         self._checked: dict[str, bool] = {}
         """Most lines are in many entries, because plans share libraries and settings."""
 
-    def _path(self, plan: str) -> str:
-        return os.path.join(self.folder, content_hash(os.fsencode(plan)))
-
     def get(self, plan: str) -> Entry | None:
         """Return the entry for a plan, or None if it is missing or any input has changed."""
-        try:
-            with open(self._path(plan), encoding="utf-8") as file:
-                head, _, rest = file.read().partition("\n\n")
-        except (OSError, ValueError):
+        if (cached := self._entries.read(_entry_name(plan), (self.compiler, plan))) is None:
             return None
-        first, *lines = head.split("\n")
-        if first != f"{FORMAT} {self.compiler} {_hex_path(plan)}" or not all(
-            map(self._is_current, lines)
-        ):
+        head, _, rest = cached.partition("\n\n")
+        if not all(map(self._is_current, head.splitlines())):
             return None
         state, _, text = rest.partition("\n")
         return Entry(state, text)
@@ -179,25 +160,18 @@ class Cache:
         """Store `value`, which was derived from `files`. Write errors are ignored."""
         import json
 
-        from planc_host.atomic_files import write_atomically
-        from planc_host.git_exclusion import make_state_folder
+        head = "\n".join(map(self._line, files))
+        text = f"{head}\n\n{state}\n{json.dumps(value, separators=(',', ':'))}"
+        self._entries.write(_entry_name(plan), (self.compiler, plan), text)
 
-        lines = [f"{FORMAT} {self.compiler} {_hex_path(plan)}", *map(self._line, files), ""]
-        text = "\n".join([*lines, state, json.dumps(value, separators=(",", ":"))])
-        path = self._path(plan)
-        make_state_folder(self.inputs.root)
-        try:
-            write_atomically(path, text, errors="strict")
-        except OSError:
-            return
+
+def _entry_name(plan: str) -> str:
+    return content_hash(os.fsencode(plan))
 
 
 def _hex_path(path: str) -> str:
-    return os.fsencode(path).hex() or "-"
+    return os.fsencode(path).hex()
 
 
 def _path_in(line: str) -> str:
-    try:
-        return os.fsdecode(bytes.fromhex(line.partition(" ")[0]))
-    except ValueError:
-        return ""
+    return os.fsdecode(bytes.fromhex(line.partition(" ")[0]))

@@ -137,15 +137,9 @@ def load_config(root: str | os.PathLike[str]) -> Config:
     plain = read_plain(text)
     if plain is not None:
         return _from_settings(plain)
-    from planc.config.cache import load_cached, store_cached
+    from planc.config.cache import validated_settings
 
-    settings = load_cached(root, text)
-    if settings is None:
-        from planc.config.validation import read
-
-        settings = read(text)
-        store_cached(root, text, settings)
-    return _from_settings(settings)
+    return _from_settings(validated_settings(root, text))
 
 
 def _from_settings(settings: Mapping[str, Any]) -> Config:

@@ -12,13 +12,14 @@ from functools import partial
 from pathlib import Path
 
 from planc.analysis.library_model_builder import model_of
-from planc.cache import Inputs, content_hash
+from planc.cache import Inputs
 from planc.diagnostics import Diagnostic, Diagnostics, Edit, Severity
 from planc.lint import File, Selection, Subject, lint
 from planc.lint.fixes import apply, select_edits
 from planc.pipeline.build import Build
 from planc.source import SourceFile
 from planc.tools.format import NotFormatted, format_file, format_source
+from planc_host.cache_files import content_hash
 
 MAX_FIX_ROUNDS = 20
 """Each round of fixes lints the result of the previous round."""

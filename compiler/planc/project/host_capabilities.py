@@ -8,7 +8,6 @@ user may just have fixed it.
 
 from __future__ import annotations
 
-import contextlib
 import json
 import os
 import sys
@@ -16,9 +15,9 @@ from collections.abc import Collection
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from planc.cache import this_compiler
 from planc.errors import UsageError
-from planc_host.atomic_files import write_atomically
-from planc_host.git_exclusion import make_state_folder
+from planc_host.cache_files import ProjectCache
 from planc_host.network_mode_variable import VARIABLE
 from planc_host.optional_parts import DOCTOR, PORTABLE_DOCTOR
 from planc_host.platform_support import remedy, unsupported_reason
@@ -28,7 +27,7 @@ from planc_host.system_calls.processes import user_id
 if TYPE_CHECKING:
     from planc.pipeline.project_diagnostics import HostCapabilities as Here
 
-CACHE_FILE = Path(".planc", "machine.json")
+_ENTRY = "capabilities"
 _SETTINGS = (VARIABLE, "DOCKER_HOST", "DOCKER_CONTEXT")
 """The environment variables that affect the result."""
 _PYTHON = (sys.executable, "-P", "-m")
@@ -66,13 +65,14 @@ class HostCapabilities:
     """Answers the compiler's queries about what a backend can do on this host."""
 
     def __init__(self, root: Path) -> None:
-        self._cache_file = root / CACHE_FILE
+        self._cache = ProjectCache(root)
 
     def here(self, backend: str, needed: Collection[str]) -> Here | None:
         if backend not in PROBED:
             return None
         require_backend(backend)
-        probe_result = self._read_cache()
+        cached = self._cache.read(_ENTRY, _cache_key())
+        probe_result = None if cached is None else json.loads(cached)
         if probe_result is None or not _provides(probe_result, backend, needed):
             probe_result = self._probe()
         found = probe_result["backends"].get(backend)
@@ -81,15 +81,6 @@ class HostCapabilities:
         from planc.pipeline.project_diagnostics import HostCapabilities as Here
 
         return Here(found["rung"], found["missing"], tuple(found["remedies"]))
-
-    def _read_cache(self) -> dict[str, Any] | None:
-        try:
-            cached = json.loads(self._cache_file.read_text("utf-8"))
-            found: dict[str, Any] = cached["found"]
-            usable = cached["of"] == _cache_key() and _is_complete(found)
-            return found if usable else None
-        except (OSError, ValueError, KeyError, TypeError, AttributeError):
-            return None
 
     def _probe(self) -> dict[str, Any]:
         import subprocess
@@ -104,24 +95,8 @@ class HostCapabilities:
                 _line_after(process.stderr, "help: ") or "run `planc doctor` for details",
             )
         found: dict[str, Any] = json.loads(process.stdout)
-        self._write_cache(found)
+        self._cache.write(_ENTRY, _cache_key(), process.stdout)
         return found
-
-    def _write_cache(self, found: dict[str, Any]) -> None:
-        """Cache the result. A folder that is not writable is not an error."""
-        make_state_folder(self._cache_file.parents[1])
-        with contextlib.suppress(OSError):
-            write_atomically(self._cache_file, json.dumps({"of": _cache_key(), "found": found}))
-
-
-def _is_complete(found: dict[str, Any]) -> bool:
-    """Return whether a cached result has all fields. A damaged one is probed again."""
-    return all(
-        isinstance(each["rung"], str)
-        and isinstance(each["missing"], dict)
-        and isinstance(each["remedies"], list)
-        for each in found["backends"].values()
-    )
 
 
 def _provides(probe_result: dict[str, Any], backend: str, needed: Collection[str]) -> bool:
@@ -130,8 +105,9 @@ def _provides(probe_result: dict[str, Any], backend: str, needed: Collection[str
 
 
 def _cache_key() -> list[str]:
-    """Return the cache key: the boot, the container, the user and the relevant settings."""
+    """Return the cache key: the installation, the boot, the container, the user and settings."""
     return [
+        this_compiler(),
         text_or_empty("/proc/sys/kernel/random/boot_id"),
         _link("/proc/self/ns/user"),
         _link("/proc/self/ns/net"),

@@ -12,8 +12,6 @@ could have written, is ignored. If the cache is not writable, each process build
 from __future__ import annotations
 
 import json
-import os
-import stat
 from contextlib import suppress
 from functools import cache
 from pathlib import Path
@@ -25,15 +23,14 @@ from lark.grammar import NonTerminal, Rule, RuleOptions, Terminal
 from lark.lexer import TerminalDef
 from lark.parsers.lalr_analysis import Reduce, Shift
 
-from planc.cache import content_hash
 from planc_grammar.build import build_parser, parser_inputs
-from planc_host.atomic_files import write_atomically
+from planc_host.cache_files import content_hash, read_cached, user_cache, write_cached
 from planc_host.startup_tuning import CollectionsPaused
 
 Row = dict[str, tuple[Any, Any]]
 """One state of Lark's parse table: the action and its argument for each symbol."""
 
-_FORMAT = "planc-parser-3"
+_FORMAT = "planc-parser-4"
 _MAX_FILES = 16
 """Number of saved parsers to keep. Each installed version of planc or Lark needs its own."""
 
@@ -42,14 +39,15 @@ _MAX_FILES = 16
 def load_parser() -> Lark:
     """Return the parser of this process. Build and save it if the cache has no valid copy."""
     path = cache_path()
-    text = _read(path) if path else None
+    text = read_cached(path, path.name, only_private=True) if path else None
     if text is not None:
         # Lark raises arbitrary exceptions for data that it did not serialize.
         with suppress(Exception):
             return _deserialize(text)
     text = _serialize(build_parser())
     if path:
-        _write(path, text)
+        write_cached(path, path.name, text, mode=0o644)
+        _remove_oldest(path.parent)
     # Deserialize a new parser too, so that the first run behaves like every later run.
     return _deserialize(text)
 
@@ -63,43 +61,16 @@ def parse_table(parser: Lark) -> dict[int, Row]:
 
 def cache_path() -> Path | None:
     """Return the cache file for this Lark version and grammar, or None without a home directory."""
-    base = os.environ.get("XDG_CACHE_HOME", "")
-    if not os.path.isabs(base):
-        base = os.path.expanduser("~/.cache")
-    if not os.path.isabs(base):
+    folder = Path(user_cache("parser"))
+    if not folder.is_absolute():
         return None
     key = content_hash("\0".join([_FORMAT, lark.__version__, *parser_inputs()]).encode())
-    return Path(base, "planc", "parser", f"{key}.json")
+    return folder / f"{key}.json"
 
 
-def _checksum(path: Path, text: str) -> str:
-    """Hash the content together with the file name, so that a renamed file is invalid."""
-    return content_hash(f"{path.name}\n{text}".encode())
-
-
-def _read(path: Path) -> str | None:
-    try:
-        with path.open(encoding="utf-8") as file:
-            if not _is_private(os.fstat(file.fileno())):
-                return None
-            checksum, _, text = file.read().partition("\n")
-    except (OSError, ValueError):
-        return None
-    return text if checksum == _checksum(path, text) else None
-
-
-def _is_private(info: os.stat_result) -> bool:
-    """Return whether only this user or root can have written the file."""
-    if not hasattr(os, "geteuid"):
-        return True
-    return info.st_uid in (0, os.geteuid()) and not info.st_mode & (stat.S_IWGRP | stat.S_IWOTH)
-
-
-def _write(path: Path, text: str) -> None:
-    """Save the parser atomically, so that concurrent first runs never see a partial file."""
+def _remove_oldest(folder: Path) -> None:
     with suppress(OSError):
-        write_atomically(path, f"{_checksum(path, text)}\n{text}", mode=0o644)
-        saved = sorted(path.parent.glob("*.json"), key=lambda file: file.stat().st_mtime_ns)
+        saved = sorted(folder.glob("*.json"), key=lambda file: file.stat().st_mtime_ns)
         for old in saved[:-_MAX_FILES]:
             old.unlink()
 

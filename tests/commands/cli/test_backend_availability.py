@@ -125,20 +125,9 @@ def test_available_capabilities_are_cached_and_missing_ones_are_not(
     assert len(asked) == 3
 
 
-@pytest.mark.parametrize(
-    "kept",
-    [
-        {"backends": {"local": {"rung": "root", "missing": {}}}},
-        {"backends": {"local": {"rung": "root", "missing": [], "remedies": []}}},
-        {"backends": {"local": "root"}},
-        {"backends": ["local"]},
-        {"rung": "root"},
-        ["local"],
-    ],
-)
 @pytest.mark.only_on("Linux")
-def test_a_cache_of_another_shape_is_ignored(
-    project: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch, kept: object
+def test_the_probe_of_another_installation_is_ignored(
+    project: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     answer = {"backends": {"local": {"rung": "root", "missing": {}, "remedies": []}}}
 
@@ -147,12 +136,11 @@ def test_a_cache_of_another_shape_is_ignored(
 
     monkeypatch.setattr(subprocess, "run", run)
     assert planc("check", "--on", "local").status == 0
-    file = project / ".planc/machine.json"
-    fresh = json.loads(file.read_text())
-    file.write_text(json.dumps({**fresh, "found": kept}))
-
+    answer["backends"]["local"]["missing"] = {"drop": "no bridge"}
     assert planc("check", "--on", "local").status == 0
-    assert json.loads(file.read_text()) == fresh
+
+    monkeypatch.setattr(host_capabilities, "this_compiler", lambda: "another")
+    assert planc("check", "--on", "local").status == 1
 
 
 @pytest.mark.system

@@ -177,7 +177,7 @@ def test_a_valid_file_is_not_validated_twice(tmp_path: Path) -> None:
 @pytest.mark.parametrize("kept", ["", "[]", "{}", '{"text": "x", "rules": [], "settings": {}}'])
 def test_a_malformed_cache_entry_is_ignored(tmp_path: Path, kept: str) -> None:
     load(tmp_path, PROFILES)
-    (tmp_path / ".planc/config.json").write_text(kept)
+    (tmp_path / ".planc/cache/config").write_text(kept)
     assert load(tmp_path, PROFILES).backend == "local"
 
 

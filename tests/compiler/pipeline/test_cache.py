@@ -14,6 +14,7 @@ from tests.compiler.pipeline.conftest import LIBRARY, PLAN, Files
 
 from planc import cache
 from planc.pipeline import build, check, compile
+from planc_host.cache_files import PROJECT_CACHE
 
 
 class Counting:
@@ -130,10 +131,10 @@ def test_a_changed_compiler_invalidates(
     assert len(counting.taken()) == 2
 
 
-@pytest.mark.parametrize("damage", [b"", b"\xff\xfe", b"planc-cache-1", b"{}" * 1000])
+@pytest.mark.parametrize("damage", [b"", b"\xff\xfe", b"\n\n", b"{}" * 1000])
 def test_a_corrupt_entry_is_ignored(project: Files, damage: bytes) -> None:
     expected = compile(root=project.root).plans[0].text
-    for entry in (project.root / cache.FOLDER).iterdir():
+    for entry in (project.root / PROJECT_CACHE).iterdir():
         entry.write_bytes(entry.read_bytes()[:100] + damage if damage else b"")
 
     assert compile(root=project.root).plans[0].text == expected
@@ -153,7 +154,7 @@ def test_concurrent_compilations_agree(project: Files) -> None:
         texts = {future.result().plans[0].text for future in futures}
 
     assert texts == {alone}
-    assert not [each for each in (project.root / cache.FOLDER).iterdir() if "." in each.name]
+    assert not [each for each in (project.root / PROJECT_CACHE).iterdir() if "." in each.name]
 
 
 def test_an_unwritable_cache_is_ignored(project: Files) -> None:

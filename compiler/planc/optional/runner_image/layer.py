@@ -18,6 +18,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from planc_host.cache_files import user_cache
+
 _FORMAT = 1
 """Part of each cache key. Increase it when the same list would give another archive."""
 _UNCHECKED_BYTECODE = importlib.util.MAGIC_NUMBER + b"\1\0\0\0" + bytes(8)
@@ -113,7 +115,7 @@ def _bytecode(path: str, source: bytes, cache: Path) -> bytes | None:
 
 
 def cache_folder() -> Path:
-    return Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "planc", "image")
+    return Path(user_cache("image"))
 
 
 def prune(cache: Path) -> None:

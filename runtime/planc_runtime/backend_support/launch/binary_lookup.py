@@ -15,6 +15,7 @@ import shutil
 from pathlib import Path
 
 from planc_host import program_lookup
+from planc_host.cache_files import user_cache
 
 
 def find_binary(name: str, wheel: str | None = None, path: str | None = None) -> Path | None:
@@ -41,8 +42,7 @@ def in_wheel(name: str, wheel: str, root: Path | None = None) -> Path | None:
 
 
 def _executable_copy(program: Path, folder: str) -> Path:
-    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
-    copy = cache / "planc" / "binaries" / folder / program.name
+    copy = Path(user_cache("binaries"), folder, program.name)
     if not (copy.exists() and copy.stat().st_size == program.stat().st_size):
         copy.parent.mkdir(parents=True, exist_ok=True)
         partial = copy.with_name(f"{copy.name}.{os.getpid()}")

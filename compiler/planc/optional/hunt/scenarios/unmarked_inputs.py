@@ -6,11 +6,12 @@ anyone had seen it, and a marked check that holds in a finding would fail that f
 
 from __future__ import annotations
 
-from planc.cache import Inputs, content_hash
+from planc.cache import Inputs
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk
+from planc_host.cache_files import content_hash
 
 
 class UnmarkedInputs(Inputs):

@@ -18,6 +18,7 @@ from collections.abc import AsyncIterator, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from planc_host.cache_files import user_cache
 from planc_runtime.optional.backends.local.setups.packed_tree import Entry
 
 MAX_BYTES = 2 << 30
@@ -56,9 +57,7 @@ class Store:
     @classmethod
     def of_user(cls) -> Store | None:
         """Return None unless the cache is writable and belongs to this user."""
-        base = os.environ.get("XDG_CACHE_HOME", "")
-        folder = Path(base if os.path.isabs(base) else os.path.expanduser("~/.cache"))
-        folder = folder / "planc" / "setups"
+        folder = Path(user_cache("setups"))
         with contextlib.suppress(OSError):
             if folder.is_absolute():
                 folder.mkdir(0o700, parents=True, exist_ok=True)
