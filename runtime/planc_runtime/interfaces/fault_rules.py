@@ -7,7 +7,8 @@ are in seconds, probabilities in 0..1, rates in bits per second, and sizes in by
 from __future__ import annotations
 
 import itertools
-from collections.abc import Mapping
+import math
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
@@ -46,6 +47,32 @@ class LinkRule:
     arrives, followed by FIN. No other field is set."""
     lets_connect: bool = False
     """With `cut`: the SYN-ACK of a new connection passes, so that its request can be sent."""
+
+
+def combine_link_rules(rules: Sequence[LinkRule]) -> LinkRule:
+    """Return the effect of rules that overlap on one link, which is the same on every backend.
+
+    Delays add up, probabilities are those of independent events, and the lowest rate applies.
+    What acts only once or on single connections is left out, as is the limit on retransmissions.
+    """
+    cuts = [rule for rule in rules if rule.cut]
+    return LinkRule(
+        cut=bool(cuts),
+        lets_connect=bool(cuts) and all(rule.lets_connect for rule in cuts),
+        refuse=any(rule.refuse for rule in rules),
+        delay=sum(rule.delay for rule in rules),
+        jitter=sum(rule.jitter for rule in rules),
+        rate=min((rule.rate for rule in rules if rule.rate is not None), default=None),
+        loss=probability_of_any(rule.loss for rule in rules),
+        duplicate=probability_of_any(rule.duplicate for rule in rules),
+        reorder=probability_of_any(rule.reorder for rule in rules),
+        corrupt=probability_of_any(rule.corrupt for rule in rules),
+    )
+
+
+def probability_of_any(probabilities: Iterable[float]) -> float:
+    """Return the probability that at least one of several independent events occurs."""
+    return 1.0 - math.prod(1.0 - each for each in probabilities)
 
 
 @dataclass(frozen=True, slots=True)

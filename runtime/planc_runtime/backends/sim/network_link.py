@@ -1,9 +1,8 @@
 """Model of a one-way network link between two hosts: latency, loss and other impairments.
 
-Rules combine: delays and jitters add up, probabilities combine as independent events, and the
-lowest rate applies. TCP never loses a segment permanently. Loss and corruption become
-retransmission delay, and a partition becomes a wait until it is healed. Datagrams are actually
-lost, duplicated, reordered or corrupted.
+TCP never loses a segment permanently. Loss and corruption become retransmission delay, and a
+partition becomes a wait until it is healed. Datagrams are actually lost, duplicated, reordered or
+corrupted.
 """
 
 from __future__ import annotations
@@ -15,7 +14,12 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.backend_support.packet_delay_threshold import DELAY_THRESHOLD
-from planc_runtime.interfaces.fault_rules import LinkRule, Ports
+from planc_runtime.interfaces.fault_rules import (
+    LinkRule,
+    Ports,
+    combine_link_rules,
+    probability_of_any,
+)
 
 RTO = 0.2
 """Linux's minimum retransmission timeout in seconds. It doubles with each attempt."""
@@ -120,20 +124,11 @@ class Link:
         own = [rule for rule, ports in whole._port_rules if self._carries(ports)]
         rules = [*whole._rules, *own]
         self.impaired = bool(rules)
-        self.cut = any(rule.cut for rule in rules)
-        self.lets_connect = self.cut and all(rule.lets_connect for rule in rules if rule.cut)
-        self.refuse = any(rule.refuse for rule in rules)
-        self.delay = sum(rule.delay for rule in rules)
-        self.jitter = sum(rule.jitter for rule in rules)
-        self.loss = any_of([rule.loss for rule in rules])
-        self.duplicate = any_of([rule.duplicate for rule in rules])
-        self.reorder = any_of([rule.reorder for rule in rules])
-        self.corrupt = any_of([rule.corrupt for rule in rules])
-        self.lost = any_of([self.loss, self.corrupt])
+        self.rule = combine_link_rules(rules)
+        self.lost = probability_of_any((self.rule.loss, self.rule.corrupt))
         """The probability that a segment does not arrive. TCP treats a corrupted one as lost."""
-        self.stops = self.cut or self.lost >= 1.0
-        self.rate = min((rule.rate for rule in rules if rule.rate is not None), default=None)
-        self._queue = self if any(rule.rate == self.rate for rule in own) else whole
+        self.stops = self.rule.cut or self.lost >= 1.0
+        self._queue = self if any(rule.rate == self.rule.rate for rule in own) else whole
         """The link in whose queue packets wait. Lanes share the bandwidth of the whole link."""
         caps = [rule.retransmit for rule in rules if rule.retransmit is not None]
         self.longest = min(caps, default=RTO_MAX)
@@ -143,12 +138,13 @@ class Link:
         """Return the transit time in seconds of a packet that is neither lost nor stalled."""
         seconds = self._least + self._spread * self.random.random()
         if self.impaired:
-            if self.delay or self.jitter:
+            if self.rule.delay or self.rule.jitter:
                 self.counts["delayed"] += 1
-                seconds += max(0.0, self.delay + self.jitter * (-1.0 + 2.0 * self.random.random()))
-            if self.rate is not None:
+                jitter = self.rule.jitter * (-1.0 + 2.0 * self.random.random())
+                seconds += max(0.0, self.rule.delay + jitter)
+            if self.rule.rate is not None:
                 queue = self._queue
-                queue._free_at = max(now, queue._free_at) + size * 8 / self.rate
+                queue._free_at = max(now, queue._free_at) + size * 8 / self.rule.rate
                 seconds += queue._free_at - now
                 self.counts["held up"] += queue._free_at - now >= DELAY_THRESHOLD
         return seconds
@@ -165,12 +161,12 @@ class Link:
         seconds = self.latency(now, size)
         if self.lost:
             seconds += self._repetitions(max(1, -(-size // SEGMENT)))
-        if self.reorder and self.random.random() < self.reorder:
+        if self.rule.reorder and self.random.random() < self.rule.reorder:
             self.counts["reordered"] += 1
             seconds += self._least + self._spread
         # The receiver discards a duplicate segment, so it is only counted.
-        if self.duplicate:
-            self._hit("duplicated", self.duplicate)
+        if self.rule.duplicate:
+            self._hit("duplicated", self.rule.duplicate)
         return seconds
 
     def _repetitions(self, frames: int) -> float:
@@ -186,12 +182,12 @@ class Link:
 
     def lose(self, packets: int = 1) -> None:
         """Count lost packets under the impairment that caused the loss."""
-        if self.cut:
+        if self.rule.cut:
             self.counts["cut off"] += packets
             return
-        if self.loss:
+        if self.rule.loss:
             self.counts["dropped"] += packets
-        if self.corrupt:
+        if self.rule.corrupt:
             self.counts["corrupted"] += packets
 
     def datagrams(self, now: float, data: bytes) -> list[tuple[float, bytes]]:
@@ -199,16 +195,16 @@ class Link:
         self.counts["sent"] += 1
         if not self.impaired:
             return [(self._least + self._spread * self.random.random(), data)]
-        if self.cut or self._hit("dropped", self.loss):
-            if self.cut:
+        if self.rule.cut or self._hit("dropped", self.rule.loss):
+            if self.rule.cut:
                 self.lose()
             return []
         arrivals = []
-        for _ in range(2 if self._hit("duplicated", self.duplicate) else 1):
+        for _ in range(2 if self._hit("duplicated", self.rule.duplicate) else 1):
             seconds = self.latency(now, len(data))
-            if self._hit("reordered", self.reorder):
+            if self._hit("reordered", self.rule.reorder):
                 seconds += self.random.uniform(1.0, 4.0) * (self._least + self._spread)
-            content = self._flipped(data) if self._hit("corrupted", self.corrupt) else data
+            content = self._flipped(data) if self._hit("corrupted", self.rule.corrupt) else data
             arrivals.append((seconds, content))
         return arrivals
 
@@ -225,14 +221,6 @@ class Link:
         changed = bytearray(data)
         changed[position // 8] ^= 1 << position % 8
         return bytes(changed)
-
-
-def any_of(probabilities: list[float]) -> float:
-    """Return the probability that at least one of several independent events occurs."""
-    complement = 1.0
-    for probability in probabilities:
-        complement *= 1.0 - probability
-    return 1.0 - complement
 
 
 def next_attempt(since: float, healed: float, longest: float = RTO_MAX) -> float:

@@ -85,15 +85,15 @@ class Handshake:
         if listener is None and target.localhost is not None:
             # With `sandbox`, other hosts reach a server that listens only on localhost.
             listener = target.ports.find("tcp", "127.0.0.1", self.port, flow)
-        accepts = listener is not None and not forward.refuse
-        is_spared = accepts and reverse.lets_connect
+        accepts = listener is not None and not forward.rule.refuse
+        is_spared = accepts and reverse.rule.lets_connect
         reply_time = _arrival_time(reverse, self.loop.now, is_spared=is_spared)
         if reply_time is None:
             self.loop.kernel_at(max(retry, self.loop.now), self._send_syn, retry)
             return
-        if forward.refuse:
+        if forward.rule.refuse:
             forward.counts["refused"] += 1
-        if listener is None or forward.refuse:
+        if listener is None or forward.rule.refuse:
             self._note(reverse, self.loop.now, reply_time, f"port {self.port} refuses")
             self._fail(reply_time, errno.ECONNREFUSED)
             return
@@ -156,7 +156,7 @@ def _arrival_time(link: Any, now: float, *, is_spared: bool = False) -> float | 
     A packet that `is_spared` passes a partition.
     """
     link.counts["sent"] += 1
-    if (link.cut and not is_spared) or (link.lost and link.random.random() < link.lost):
+    if (link.rule.cut and not is_spared) or (link.lost and link.random.random() < link.lost):
         link.lose()
         return None
     return now + float(link.latency(now, _HEADERS))

@@ -134,8 +134,8 @@ class StreamTransport(_FlowControlMixin):
 
     def _send(self, data: bytes, headers: int = _HEADERS) -> None:
         size = len(data)
-        if size > MSS and self.link.rate is not None:
-            burst = burst_size(self.link.rate)
+        if size > MSS and self.link.rule.rate is not None:
+            burst = burst_size(self.link.rule.rate)
             if size > burst:
                 for start in range(0, size, burst):
                     self._send(data[start : start + burst], 0 if start else headers)

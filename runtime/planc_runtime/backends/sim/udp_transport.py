@@ -150,7 +150,7 @@ class DatagramTransport(asyncio.DatagramTransport):
     def unreachable(self, target: Host) -> None:
         """Return an ICMP port-unreachable error, which only a connected socket receives."""
         reverse = self.network.link(target.name, self.process.host.name)
-        if self._remote is not None and not reverse.cut:
+        if self._remote is not None and not reverse.rule.cut:
             now = self.network.loop.now
             self.network.loop.at(
                 now + reverse.latency(now, 56),

@@ -4,10 +4,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.backends.sim.network_link import Link
-from planc_runtime.interfaces.fault_rules import LinkRule
+from planc_runtime.interfaces.fault_rules import LinkRule, combine_link_rules
 from planc_runtime.optional.linux.netns.link_faults import describe_arrivals
-from planc_runtime.optional.linux.netns.link_rule_merging import ActiveLinkRules, shape_of, total
+from planc_runtime.optional.linux.netns.link_rule_merging import ActiveLinkRules, shape_of
 
 PAIR = ("a", "b")
 PAIRS = frozenset({PAIR})
@@ -26,16 +25,12 @@ rules = st.builds(
 )
 
 
-@given(st.lists(rules, max_size=4))
-def test_the_test_network_combines_rules_as_the_simulator_does(held: list[LinkRule]) -> None:
-    link = Link("a", "b", "seed")
-    for rule in held:
-        link.add(rule)
-    sum_ = total(held)
-    for name in ("cut", "refuse", "delay", "jitter", "rate"):
-        assert getattr(sum_, name) == getattr(link, name), name
-    for name in ("loss", "duplicate", "reorder", "corrupt"):
-        assert abs(getattr(sum_, name) - getattr(link, name)) < 1e-12, name
+def test_overlapping_rules_add_up() -> None:
+    first = LinkRule(cut=True, lets_connect=True, delay=1.0, loss=0.5, rate=1e6)
+    second = LinkRule(cut=True, delay=2.0, loss=0.5, rate=1e4)
+    both = LinkRule(cut=True, delay=3.0, loss=0.75, rate=1e4)
+    assert combine_link_rules([first, second]) == both
+    assert combine_link_rules([first, LinkRule()]) == first
 
 
 @given(st.lists(rules, min_size=1, max_size=4), st.randoms())
