@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from planc_host.socket_table import CONNECTING, ESTABLISHED, LISTENING, TcpSocket, sockets_in
-from planc_host.system_calls.resources import TICKS_PER_SECOND, seconds_since_boot
+from planc_host.system_calls.resources import TICKS_PER_SECOND, seconds_since_boot, stat_fields
 
 
 @dataclass(frozen=True)
@@ -99,8 +99,7 @@ class NodeNetworks:
         found = {}
         for node in self._nodes:
             with contextlib.suppress(OSError):
-                ticks = Path(f"/proc/{node.pid}/stat").read_text().rpartition(")")[2].split()[19]
-                started = int(ticks) / TICKS_PER_SECOND
+                started = int(stat_fields(str(node.pid))[19]) / TICKS_PER_SECOND
                 found[node.service] = seconds_since_boot() - started
         return found
 
@@ -122,7 +121,7 @@ class NodeNetworks:
 def _cpu_seconds(pid: int) -> float:
     found = [0.0]
     with contextlib.suppress(OSError):
-        ticks = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:13]
+        ticks = stat_fields(pid)[11:13]
         found.append(sum(map(int, ticks)) / TICKS_PER_SECOND)
         children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
         found += (_cpu_seconds(int(each)) for each in children)

@@ -30,13 +30,20 @@ def idle_cpus() -> int:
     """
     with suppress(OSError, ValueError, IndexError):
         runnable = int(_text("/proc/loadavg").split()[3].partition("/")[0])
-        runnable -= _text(f"/proc/{os.getppid()}/stat").rpartition(")")[2].split()[0] == "R"
+        runnable -= stat_fields(os.getppid())[0] == "R"
         count = min(len(usable_cpus()), (os.cpu_count() or 1) - (runnable - 1))
         with suppress(OSError, ValueError):
             quota, period = map(int, _text("/sys/fs/cgroup/cpu.max").split())
             count = min(count, quota // period)
         return max(1, count)
     return 1
+
+
+def stat_fields(entry: int | str) -> list[str]:
+    """Return the fields of /proc/ENTRY/stat from the third on, the state. Raises OSError."""
+    with open(f"/proc/{entry}/stat", "rb") as file:
+        # The program's name is in parentheses, and can itself contain spaces and parentheses.
+        return file.read().rpartition(b")")[2].decode().split()
 
 
 def _text(path: str) -> str:

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from planc_host.private_folders import scratch_parent
+from planc_host.system_calls.resources import stat_fields
 
 RUN = "planc.run"
 OWNER = "planc.owner"
@@ -66,7 +67,6 @@ def is_orphan(labels: Mapping[str, str]) -> bool:
 
 def _start_time(pid: int) -> str:
     try:
-        content = Path(f"/proc/{pid}/stat").read_bytes()
+        return stat_fields(pid)[19]
     except OSError:
         return "gone"
-    return content[content.rindex(b")") + 2 :].split()[19].decode()

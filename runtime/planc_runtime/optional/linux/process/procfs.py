@@ -1,7 +1,8 @@
 """Readers for /proc: process trees, process states, resource usage and listening sockets.
 
 Parents come from the stat file of every process, because many kernels are built without the faster
-`children` file.
+`children` file. psutil cannot replace this module: the supervisors that use it run without
+site-packages, and psutil reads neither the states of threads nor the sockets of another network.
 """
 
 from __future__ import annotations
@@ -12,6 +13,8 @@ import os
 import sys
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
+
+from planc_host.system_calls.resources import stat_fields
 
 GONE = frozenset("ZXx")
 """States of a process that will never run again."""
@@ -29,7 +32,7 @@ class Process(NamedTuple):
 
 def read(pid: int | str) -> Process | None:
     """Return the entry of a process, or None if it does not exist."""
-    return _stat(f"/proc/{pid}/stat")
+    return _stat(int(pid), pid)
 
 
 def descendants(root: int) -> list[Process]:
@@ -67,7 +70,7 @@ def is_stopped(pid: int) -> bool:
         threads = os.listdir(f"/proc/{pid}/task")
     except OSError:
         return True
-    states = [_stat(f"/proc/{pid}/task/{thread}/stat") for thread in threads]
+    states = [_stat(int(thread), f"{pid}/task/{thread}") for thread in threads]
     return all(entry is None or entry.state in STOPPED | GONE for entry in states)
 
 
@@ -185,14 +188,9 @@ def _all() -> Iterator[Process]:
             yield process
 
 
-def _stat(path: str) -> Process | None:
+def _stat(pid: int, entry: int | str) -> Process | None:
     try:
-        with open(path, "rb") as file:
-            content = file.read()
+        state, parent, group, *others = stat_fields(entry)
     except OSError:
         return None
-    # The program name is in parentheses and can itself contain spaces and parentheses.
-    fields = content[content.rindex(b")") + 2 :].split(None, 20)
-    state, parent, group = fields[:3]
-    pid = int(content.split(None, 1)[0])
-    return Process(pid, int(parent), int(group), state.decode(), int(fields[19]))
+    return Process(pid, int(parent), int(group), state, int(others[16]))
