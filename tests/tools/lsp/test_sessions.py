@@ -14,7 +14,7 @@ import pytest
 
 pytest.importorskip("pygls", reason="pip install -e '.[lsp]'")
 
-from planc.optional.lsp.diagnostics_process import LENGTH, Request
+from planc.optional.lsp.diagnostics_process import Request
 from tools.lsp.conftest import LIBRARY, PLAN
 from tools.lsp.rpc_client import Gone, Wire, place, session
 
@@ -242,8 +242,7 @@ def test_a_stuck_worker_exits_with_its_server() -> None:
     )
     assert checker.stdin is not None
     assert checker.stderr is not None
-    body = pickle.dumps(Request("/", {}, ()))
-    checker.stdin.write(LENGTH.pack(len(body)) + body)
+    pickle.dump(Request("/", {}, ()), checker.stdin)
     checker.stdin.flush()
     assert checker.stderr.readline() == b"begun\n"
     checker.stdin.close()

@@ -9,13 +9,11 @@ from __future__ import annotations
 
 import asyncio
 import pickle
-import struct
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
-from typing import IO
 
-from planc.optional.lsp.diagnostics_process import LENGTH, CheckResult, Request
+from planc.optional.lsp.diagnostics_process import CheckResult, Request
 
 CHECK_TIMEOUT = 120.0
 """The timeout of a check in seconds. A project with 1,000 plans takes a tenth of this."""
@@ -42,7 +40,7 @@ class DiagnosticsClient:
             watchdog = loop.call_later(self.timeout, self._kill)
             try:
                 response = await loop.run_in_executor(self._thread, self._send, request)
-            except (OSError, EOFError, pickle.UnpicklingError, struct.error) as error:
+            except (OSError, EOFError, pickle.UnpicklingError) as error:
                 raise CheckFailed("the process exited or was killed after a timeout") from error
             finally:
                 watchdog.cancel()
@@ -81,18 +79,10 @@ class DiagnosticsClient:
         assert process.stdout is not None
         body = pickle.dumps(request)
         try:
-            process.stdin.write(LENGTH.pack(len(body)) + body)
+            process.stdin.write(body)
             process.stdin.flush()
-            (length,) = LENGTH.unpack(_read_exactly(process.stdout, LENGTH.size))
-            return pickle.loads(_read_exactly(process.stdout, length))
+            return pickle.load(process.stdout)
         except Exception:
             process.kill()
             process.wait()
             raise
-
-
-def _read_exactly(pipe: IO[bytes], length: int) -> bytes:
-    read = pipe.read(length)
-    if len(read) < length:
-        raise EOFError
-    return read

@@ -6,7 +6,7 @@ requests. Syntax trees of unchanged files are reused between checks.
     python -m planc.optional.lsp.diagnostics_process
 
 The process reads requests from standard input until it closes, and writes responses to standard
-output. Messages are length-prefixed pickles, and both processes run the same planc version.
+output. Messages are pickles, and both processes run the same planc version.
 """
 
 from __future__ import annotations
@@ -14,9 +14,9 @@ from __future__ import annotations
 import os
 import pickle
 import signal
-import struct
 import sys
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from queue import SimpleQueue
@@ -34,8 +34,6 @@ from planc.syntax import parse
 from planc.syntax.nodes import File
 
 Parsed = tuple[SourceFile, File, list[Diagnostic]]
-LENGTH = struct.Struct("!Q")
-"""The length prefix of each message between the server and the process."""
 
 
 @dataclass(frozen=True)
@@ -110,15 +108,15 @@ def serve() -> None:
             response = checker.check(request.texts, request.paths)
         except Exception as error:
             response = error
-        body = pickle.dumps(response)
-        responses.write(LENGTH.pack(len(body)) + body)
+        responses.write(pickle.dumps(response))
         responses.flush()
 
 
 def _read(requests: IO[bytes], queue: SimpleQueue[Request]) -> None:
     """Queue requests, and exit the process when the pipe closes, even if a check is stuck."""
-    while header := requests.read(LENGTH.size):
-        queue.put(pickle.loads(requests.read(*LENGTH.unpack(header))))
+    with suppress(EOFError, pickle.UnpicklingError):
+        while True:
+            queue.put(pickle.load(requests))
     os._exit(0)
 
 

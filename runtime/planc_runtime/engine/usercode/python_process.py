@@ -34,6 +34,7 @@ from planc_runtime.engine.usercode.object_store import ObjectStore
 from planc_runtime.errors import CannotRun, NotInstalled, PlancError, UserCodeFailed
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Verdict
+from planc_runtime.interfaces.frames import Frames, frame
 
 _MAX_THREADS = 256
 """The maximum number of concurrent blocking calls, including those that never return."""
@@ -58,7 +59,7 @@ class RequestServer(asyncio.Protocol):
     def __init__(self, hosts: HostContexts) -> None:
         self._hosts = hosts
         self._store = ObjectStore()
-        self._frames = serialization.Frames()
+        self._frames = Frames()
         self._clients: dict[int, HostedClient] = {}
         self._tasks: dict[int, asyncio.Task[None]] = {}
         self._cancelled_at: dict[str, str | None] = {}
@@ -73,8 +74,8 @@ class RequestServer(asyncio.Protocol):
         os._exit(0)
 
     def data_received(self, data: bytes) -> None:
-        for frame in self._frames.feed(data):
-            number, method, *arguments = serialization.unpack(frame, self._store.names)
+        for message in self._frames.feed(data):
+            number, method, *arguments = serialization.unpack(message, self._store.names)
             if method == "cancel":
                 if (task := self._tasks.get(number)) is not None:
                     task.cancel()
@@ -126,7 +127,7 @@ class RequestServer(asyncio.Protocol):
         except Exception as error:
             message = f"its result cannot be sent to planc: {type(error).__name__}: {error}"
             data = serialization.pack((number, "failed", (message, "")), self._store.reduce)
-        self._transport.write(data)
+        self._transport.write(frame(data))
 
     # --- request handlers
 

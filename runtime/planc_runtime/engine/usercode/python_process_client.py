@@ -24,6 +24,7 @@ from planc_runtime.engine.usercode.pickle_references import (
 from planc_runtime.errors import CannotRun, NotInstalled, StepFailed, UserCodeFailed
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
+from planc_runtime.interfaces.frames import Frames, frame
 from planc_runtime.interfaces.reply_class import ReplyClass
 
 _CONNECT_TIMEOUT = 60.0
@@ -106,7 +107,7 @@ class PythonProcessClient(asyncio.Protocol):
             operation_ref.__name__: history.operations.__getitem__,
             history_ref.__name__: lambda: history,
         }
-        self._frames = serialization.Frames()
+        self._frames = Frames()
         self._numbers = itertools.count(1)
         self._responses: dict[int, asyncio.Future[Any]] = {}
         self._descriptions: dict[int, str] = {}
@@ -214,8 +215,8 @@ class PythonProcessClient(asyncio.Protocol):
         self._transport = transport
 
     def data_received(self, data: bytes) -> None:
-        for frame in self._frames.feed(data):
-            number, kind, value = serialization.unpack(frame, self._names)
+        for message in self._frames.feed(data):
+            number, kind, value = serialization.unpack(message, self._names)
             if kind == "error":
                 self._on_error(value)
             elif kind == "overload":
@@ -229,12 +230,11 @@ class PythonProcessClient(asyncio.Protocol):
         try:
             data = serialization.pack((number, what, *arguments), self._reduce)
             if self._references_history:
-                self._transport.write(
-                    serialization.pack((0, "history", self._sync.changes()), self._reduce)
-                )
+                changes = serialization.pack((0, "history", self._sync.changes()), self._reduce)
+                self._transport.write(frame(changes))
         except (pickle.PicklingError, TypeError, AttributeError) as error:
             raise StepFailed(f"this cannot be passed to the plan's Python: {error}") from None
-        self._transport.write(data)
+        self._transport.write(frame(data))
 
     def _reduce(self, obj: Any) -> Any:
         """Return how an object is pickled for the process. See `Pickler.reducer_override`."""

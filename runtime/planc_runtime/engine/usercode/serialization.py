@@ -1,4 +1,4 @@
-"""Serialization between the engine and a Python process: pickled messages with a length prefix.
+"""Serialization between the engine and a Python process: pickled messages.
 
 A Python process accepts any class of planc. It returns only plain data, so that the engine never
 imports user code. Other objects stay in the Python process and are represented by a `RemoteObject`.
@@ -8,13 +8,11 @@ from __future__ import annotations
 
 import io
 import pickle
-import struct
 from collections.abc import Callable, Mapping, Set
 from enum import Enum
 from types import FunctionType
 from typing import Any
 
-_LENGTH = struct.Struct("!I")
 _DATA_CLASSES = frozenset(
     {
         *(
@@ -69,38 +67,15 @@ class _Unpickler(pickle.Unpickler):
 
 
 def pack(message: Any, reduce: Reduce) -> bytes:
-    """Return a framed message. Raises pickle's errors for objects that cannot be sent."""
+    """Encode a message. Raises pickle's errors for objects that cannot be sent."""
     file = io.BytesIO()
-    file.write(bytes(_LENGTH.size))
     _Pickler(file, reduce).dump(message)
-    with file.getbuffer() as buffer:
-        _LENGTH.pack_into(buffer, 0, len(buffer) - _LENGTH.size)
     return file.getvalue()
 
 
 def unpack(data: bytes, names: Mapping[str, Any]) -> Any:
     """Decode a message. `names` resolves the placeholders that the sender's `reduce` used."""
     return _Unpickler(data, names).load()
-
-
-class Frames:
-    """Splitter of a byte stream into messages."""
-
-    def __init__(self) -> None:
-        self._buffer = bytearray()
-
-    def feed(self, chunk: bytes) -> list[bytes]:
-        self._buffer += chunk
-        frames, offset = [], 0
-        while len(self._buffer) - offset >= _LENGTH.size:
-            (size,) = _LENGTH.unpack_from(self._buffer, offset)
-            if len(self._buffer) - offset - _LENGTH.size < size:
-                break
-            offset += _LENGTH.size
-            frames.append(bytes(self._buffer[offset : offset + size]))
-            offset += size
-        del self._buffer[:offset]
-        return frames
 
 
 def _is_known(module: str, name: str) -> bool:

@@ -20,10 +20,9 @@ from contextvars import Context
 from typing import Any
 
 from planc_runtime.backend_support import interruptible_loop
+from planc_runtime.interfaces.frames import frame, read_frame
 from planc_runtime.optional.linux.netns import socket_factory
 from planc_runtime.optional.linux.proxy import socket_patch
-
-_LENGTH = 8
 
 
 class Channel:
@@ -38,14 +37,12 @@ class Channel:
 
     def say(self, message: object) -> None:
         if not self._writer.is_closing():
-            data = pickle.dumps(message)
-            self._writer.write(len(data).to_bytes(_LENGTH) + data)
+            self._writer.write(frame(pickle.dumps(message)))
 
     async def hear(self) -> Any:
         """Return the next message. Raises EOFError if the peer has exited."""
         try:
-            length = int.from_bytes(await self._reader.readexactly(_LENGTH))
-            return pickle.loads(await self._reader.readexactly(length))
+            return pickle.loads(await read_frame(self._reader))
         except ConnectionError as lost:
             raise EOFError from lost
 

@@ -15,12 +15,11 @@ from functools import partial
 from typing import Any
 
 from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.frames import frame, read_frame
 from planc_runtime.optional.overlaps.division import StackLost
 from planc_runtime.optional.overlaps.stages import Entry, Stage, State
 from planc_runtime.plan.actions import Fault
 from planc_runtime.results.known_secrets import SECRETS
-
-_LENGTH = 8
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,7 +35,7 @@ class StackLink:
         # The evidence may quote a token of this stack, which the other process must redact.
         _Pickler(file, self).dump((list(SECRETS.logins), message))
         try:
-            self.writer.write(file.tell().to_bytes(_LENGTH) + file.getvalue())
+            self.writer.write(frame(file.getvalue()))
             await self.writer.drain()
         except OSError:
             raise StackLost from None
@@ -44,8 +43,7 @@ class StackLink:
     async def receive(self) -> Any:
         """Raises StackLost."""
         try:
-            length = int.from_bytes(await self.reader.readexactly(_LENGTH))
-            data = await self.reader.readexactly(length)
+            data = await read_frame(self.reader)
         except (OSError, EOFError):
             raise StackLost from None
         logins, message = _Unpickler(io.BytesIO(data), self).load()

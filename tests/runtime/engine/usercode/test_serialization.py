@@ -18,6 +18,7 @@ from planc_runtime.engine.usercode.object_store import ObjectStore
 from planc_runtime.engine.usercode.python_process_client import PythonProcessClient
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.interfaces.frames import Frames, frame
 from planc_runtime.interfaces.node import NodeState
 from planc_vocabulary.operation_semantics import infer_from_names
 
@@ -33,7 +34,7 @@ class Colour(enum.Enum):
 
 
 def there_and_back(thing: Any, store: ObjectStore) -> Any:
-    return serialization.unpack(serialization.pack(thing, store.reduce)[4:], {})
+    return serialization.unpack(serialization.pack(thing, store.reduce), {})
 
 
 def test_members_of_enumerations_are_data_on_each_python(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -67,11 +68,11 @@ def test_other_objects_stay_in_the_worker_and_can_be_passed_back() -> None:
 
 def test_frames_are_reassembled_from_any_chunks() -> None:
     frames, data = (
-        serialization.Frames(),
-        b"".join(serialization.pack(n, ObjectStore().reduce) for n in range(3)),
+        Frames(),
+        b"".join(frame(serialization.pack(n, ObjectStore().reduce)) for n in range(3)),
     )
-    found = [frame for at in range(len(data)) for frame in frames.feed(data[at : at + 1])]
-    assert [serialization.unpack(frame, {}) for frame in found] == [0, 1, 2]
+    found = [each for at in range(len(data)) for each in frames.feed(data[at : at + 1])]
+    assert [serialization.unpack(each, {}) for each in found] == [0, 1, 2]
 
 
 def test_the_history_is_sent_once_and_then_incrementally() -> None:
@@ -81,8 +82,8 @@ def test_the_history_is_sent_once_and_then_incrementally() -> None:
     def seen(thing: Any) -> Any:
         data = serialization.pack(thing, python._reduce)
         news = serialization.pack(python._sync.changes(), python._reduce)
-        store.learn(serialization.unpack(news[4:], store.names))
-        return serialization.unpack(data[4:], store.names), len(news)
+        store.learn(serialization.unpack(news, store.names))
+        return serialization.unpack(data, store.names), len(news)
 
     meaning = infer_from_names("write", ("k", "v"))
     for index in range(50):
@@ -98,6 +99,5 @@ def test_the_history_is_sent_once_and_then_incrementally() -> None:
     assert copy[50].outcome is Outcome.OK
     assert second < first / 10
     assert (
-        serialization.unpack(serialization.pack(copy[3], store.reduce)[4:], python._names)
-        is history[3]
+        serialization.unpack(serialization.pack(copy[3], store.reduce), python._names) is history[3]
     )
