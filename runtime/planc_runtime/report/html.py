@@ -11,12 +11,16 @@ and zooms it.
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from functools import cache
 from itertools import cycle
+from pathlib import Path
 from typing import Any
 
 from jinja2 import Environment, PackageLoader, StrictUndefined
+from jinja2.bccache import Bucket, FileSystemBytecodeCache
 from markupsafe import Markup, escape
 
 from planc_host.text_sanitizer import name_controls
@@ -28,7 +32,6 @@ from planc_runtime.report.model import WORST_FIRST, RunReport
 from planc_runtime.report.plain_text import in_short, more_details, seconds, totals
 from planc_runtime.report.severity_counts import DEFAULT_SEVERITY, by_severity
 from planc_runtime.report.sparklines import Spark, spark
-from planc_runtime.report.template_cache import TemplateCache
 from planc_runtime.report.timeline_data import MAX_TIMELINES
 from planc_runtime.report.trend_charts import curves
 from planc_runtime.report.trend_store import Trend, store_error
@@ -39,6 +42,8 @@ from planc_runtime.results.quality_gate_results import GateResults
 from planc_vocabulary.phrases import plural
 
 __all__ = ["PlanView", "render_index", "render_plan", "view"]
+
+BYTECODE = Path(__file__).parent / "templates" / "__pycache__"
 
 
 def render_plan(view: PlanView, gates: GateResults | None = None) -> str:
@@ -158,6 +163,21 @@ def compile_templates() -> None:
     """Compile all templates, for this process and for the bytecode cache."""
     for name in _environment().list_templates(["j2"]):
         _environment().get_template(name)
+
+
+class TemplateCache(FileSystemBytecodeCache):
+    """Jinja's cache, next to the templates like the bytecode of Python modules."""
+
+    def __init__(self) -> None:
+        super().__init__(str(BYTECODE), f"%s.{sys.implementation.cache_tag}.jinja")
+
+    def dump_bytecode(self, bucket: Bucket) -> None:
+        if sys.dont_write_bytecode:
+            return
+        # In a read-only installation, the templates are compiled on every run.
+        with suppress(OSError):
+            BYTECODE.mkdir(exist_ok=True)
+            super().dump_bytecode(bucket)
 
 
 @cache

@@ -8,19 +8,19 @@ from pathlib import Path
 import pytest
 from jinja2 import DictLoader, Environment
 
-from planc_runtime.report import template_cache
+from planc_runtime.report import html
 
 
 def test_bytecode_is_cached_where_permitted(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     folder = tmp_path / "__pycache__"
-    monkeypatch.setattr(template_cache, "FOLDER", folder)
+    monkeypatch.setattr(html, "BYTECODE", folder)
 
     def render(text: str) -> str:
         environment = Environment(
             loader=DictLoader({"page": text}),
-            bytecode_cache=template_cache.TemplateCache(),
+            bytecode_cache=html.TemplateCache(),
             autoescape=True,
         )
         return environment.get_template("page").render(name="n")
