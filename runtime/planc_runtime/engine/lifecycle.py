@@ -154,6 +154,7 @@ class Lifecycle:
         limit = self.config.declaration.timeout
         seconds = TIMEOUT if limit is None else number(limit, self.context.scope())
         self.time_limit.seconds = seconds * self.config.options.stretch
+        self.time_limit.is_default = limit is None
         if self.mocks is not None:
             await self.mocks.open()
         self.monitors.watch_host()
@@ -165,7 +166,7 @@ class Lifecycle:
         self.recorder.emit("scenario", phase="drive")
         self.config.show_phase(Phase.STEP)
         # Without nodes there is no default timeout, because a simulation detects deadlocks.
-        is_limited = self.config.declaration.timeout is not None or self.topology.nodes()
+        is_limited = not self.time_limit.is_default or self.topology.nodes()
         seconds = self.time_limit.seconds if is_limited else None
         began = self.outcome.phases.ready_at = self.context.now()
         try:
@@ -178,7 +179,8 @@ class Lifecycle:
             if not self.time_limit.is_overrun():
                 raise
             overdue = await self.user_code.describe_overdue_call()
-            timeout_error: PlancError = OutOfTime(self.time_limit.seconds, overdue)
+            allowed = self.time_limit.seconds + self.time_limit.declared
+            timeout_error: PlancError = OutOfTime(allowed, overdue)
             if delay := self.overload.explain_delay(began):
                 timeout_error = Overloaded(f"inconclusive: {timeout_error.message}, but {delay}")
             raise timeout_error.with_traceback(expired.__traceback__) from expired

@@ -162,7 +162,7 @@ class Conditions:
         while not last.holds:
             was_false = was_false or last.holds is False
             remaining = began + within - clock()
-            if remaining <= 0:
+            if remaining <= 0 or last.is_type_error:
                 if quiet is False:
                     last = await sample_condition(condition, context, self.observations, since)
                 return None, last
@@ -187,6 +187,8 @@ class Conditions:
                     last = await self.sample_call(condition, since)
                     if last.holds:
                         return self.context.now() - began, replace(last, follows_false=attempt > 0)
+                    if last.is_type_error:
+                        break
                     if on_miss is not None:
                         on_miss(last)
                     await asyncio.sleep(pause)
@@ -223,7 +225,7 @@ class Conditions:
             refuted or {node: each for node, each in samples.items() if each.unseen} or samples
         )
         return replace(
-            min(deciding.values(), key=lambda each: not wanted and not each.holds),
+            min(deciding.values(), key=lambda e: (e.is_type_error, not wanted and not e.holds)),
             seen=[f"on {node}: {text}" for node, each in deciding.items() for text in each.seen],
             quotes=[quote for each in deciding.values() for quote in each.quotes],
             calls=[call for each in deciding.values() for call in each.calls],
@@ -290,6 +292,8 @@ class Conditions:
         extension = None
         if not dead:
             extension, last = await self._extend(condition, within, began, last)
+        if last.is_type_error:
+            return type_error(last, wanted)
         if last.unseen:
             return unseen(last, wanted)
         measured = f"not true after {within:g} s{_after_bound(extension)}"
@@ -329,6 +333,8 @@ class Conditions:
         self, condition: Any, within: float, since: float, last: Sample
     ) -> tuple[Extension | None, Sample]:
         """Go on waiting if the host was busy. Return the result and the last sample."""
+        if last.is_type_error:
+            return None, last
 
         async def attempt() -> Evidence:
             nonlocal last
@@ -428,6 +434,8 @@ def role_readings(
 def not_in_time(last: Sample, seconds: float, extension: Extension | None) -> QuotingError:
     """Return a failure with the last observed values, or the reason why a wait is inconclusive."""
     seen = "; ".join(evidence(last))
+    if last.is_type_error:
+        return WaitUndecided(f"the condition could not be evaluated: {seen}", *last.quotes)
     if last.unseen:
         measured = f"the condition could not be evaluated within {seconds:g} s"
         return WaitUndecided(f"{measured}: {seen}", *last.quotes)
@@ -469,6 +477,12 @@ def _after_bound(extension: Extension | None) -> str:
 def unseen(last: Sample, wanted: str) -> Verdict:
     """Return the verdict on a condition that depends on the state of unresponsive nodes."""
     return Verdict(Result.INCONCLUSIVE, f"inconclusive: {last.unknowns[0]}", wanted, evidence(last))
+
+
+def type_error(last: Sample, wanted: str) -> Verdict:
+    """Return the verdict on a condition whose types are wrong in the plan or in the system."""
+    first, *rest = evidence(last)
+    return Verdict(Result.INCONCLUSIVE, first, wanted, rest, examples=last.examples)
 
 
 def not_rejected(last: Sample, wanted: str) -> Verdict:
@@ -530,6 +544,8 @@ class InvariantMonitor:
     """The number of observations that were undecided because nodes did not respond."""
     violation: Sample | None = None
     violated_at: float = 0.0
+    mistyped: Sample | None = None
+    """The first observation with a type error."""
     roles_at_violation: Sequence[str] = ()
     unknown: Sequence[str] = ()
     qualified: Sequence[Qualified] = ()
@@ -622,6 +638,9 @@ class InvariantMonitor:
             self.look()
 
     def _keep_violation(self, sample: Sample) -> None:
+        if sample.is_type_error:
+            self.mistyped = self.mistyped or sample
+            return
         is_violated = sample.holds is (not self.wanted) or bool(sample.condition_error)
         if is_violated and self.violation is None:
             self.violation, self.violated_at = sample, self.context.now()
@@ -686,6 +705,8 @@ class InvariantMonitor:
                 {PERIOD: [self.violated_at] * 2, VIOLATED_AT: self.violated_at},
                 examples=self.violation.examples,
             )
+        if self.mistyped is not None:
+            return type_error(self.mistyped, wanted)
         if not self.samples:
             return Verdict(
                 Result.INCONCLUSIVE, "the condition could never be evaluated", wanted, self.unknown
@@ -756,6 +777,8 @@ class CallMonitor(InvariantMonitor):
         found = found.of_running_nodes()
         if wanted and found.holds and found.doubt:
             return Sample(None, found.seen, [found.doubt])
+        if found.is_type_error:
+            return found
         if found.holds is None:
             # A response without the fields of `has` violates a requirement, as it fails `expect`.
             if wanted and not found.unknowns:

@@ -196,14 +196,14 @@ class ActiveFaults:
         """Return the times of the faults that were injected at I/O steps."""
         return [each.record.start for each in self.all if each.is_at_step]
 
-    def miss(self, fault: Fault, why: str) -> ActiveFault:
-        """Record a fault that found no target."""
+    def miss(self, fault: Fault, why: str, since: float | None = None) -> ActiveFault:
+        """Record a fault that found no target, or that has waited in vain since some time."""
         now = self._topology.world.now()
         record = FaultSummary(
             name=fault.describe(),
             kind=fault.kind,
             line=str(self._line(fault.location)),
-            start=now,
+            start=now if since is None else since,
             end=now,
             hold=InjectionStatus.SKIPPED,
             proof=why,

@@ -49,6 +49,7 @@ class ArmedFault:
     targets: Sequence[FaultTarget]
     subjects: Sequence[FaultTarget]
     """The nodes whose steps it waits for."""
+    since: float
     triggers: list[ArmedTrigger] = field(default_factory=list)
     label: str = ""
     """The evaluated label of the step that it waits for."""
@@ -65,7 +66,9 @@ class ArmedFault:
 class ArmedFaults:
     """The triggered faults of a scenario. `miss` records one whose step never came."""
 
-    def __init__(self, topology: FaultTopology, miss: Callable[[Fault, str], object]) -> None:
+    def __init__(
+        self, topology: FaultTopology, miss: Callable[[Fault, str, float], object]
+    ) -> None:
         self._topology = topology
         self._miss = miss
         self.all: list[ArmedFault] = []
@@ -94,7 +97,7 @@ class ArmedFaults:
         triggers = list[Trigger]()
         if fault.trigger is not None:
             subjects, triggers = await _resolve(fault, targets, context, self._topology, rng)
-        armed = ArmedFault(fault, targets.all, subjects)
+        armed = ArmedFault(fault, targets.all, subjects, context.now())
         if any(_is_same(each, armed) and not each.has_fired for each in self.all):
             return None
         armed.awaits_start = not any(each.state in UP for each in subjects)
@@ -167,7 +170,7 @@ class ArmedFaults:
             for trigger in armed.triggers:
                 await trigger.release()
             if not armed.has_fired:
-                self._miss(armed.fault, _never_came(armed))
+                self._miss(armed.fault, _never_came(armed), armed.since)
                 if self.fallback is not None:
                     has_started = armed.awaits_start and any(e.state in UP for e in armed.subjects)
                     copies = {label for each in armed.triggers for label in each.copies}

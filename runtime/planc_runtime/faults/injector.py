@@ -516,6 +516,7 @@ class FaultInjector:
             elif duration is not None and self._spawn is not None:
                 self._in_background(fault, self._heal_after(fault, injected, duration))
             if every is not None:
+                self._context.allow_time(every)
                 await asyncio.sleep(max(0.0, began + every - self._context.now()))
 
     async def _inject(self, fault: Fault, targets: Targets, rng: Random) -> ActiveFault:
@@ -584,6 +585,7 @@ class FaultInjector:
         lasted = self._timer(since, seconds)
         entry.harmless = lambda: injected.record.end is not None or lasted()
         self.durations.append(entry)
+        self._context.allow_time(seconds)
         await asyncio.sleep(max(0.0, since + seconds - self._context.now()))
         pending.complete(entry)
         await self._faults.heal(injected)

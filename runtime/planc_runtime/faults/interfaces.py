@@ -148,6 +148,10 @@ class Evaluator(Protocol):
     def observed(self) -> Callable[[], Awaitable[None]]:
         """The function that waits for the next observation of a node."""
 
+    @property
+    def allow_time(self) -> Callable[[float], None]:
+        """The function that adds a declared duration to the scenario's default timeout."""
+
     async def refresh(self, *things: Any, since: float = ...) -> None:
         """Poll the nodes whose status or role some expressions or faults read."""
 

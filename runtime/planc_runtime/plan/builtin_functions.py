@@ -24,7 +24,7 @@ from planc_runtime.plan.expr import (
 )
 from planc_runtime.plan.node_targets import with_port
 from planc_runtime.plan.nodeset import Each, NodeSet, NodeView, Records, field_of
-from planc_runtime.plan.scope import COOKIE_JAR, Incomparable, Missing, Scope
+from planc_runtime.plan.scope import COOKIE_JAR, Missing, Scope, WrongType
 from planc_runtime.plan.value_formatting import as_text, show
 from planc_vocabulary.port_selection import port_number
 
@@ -242,12 +242,12 @@ class SortedBy(Expr):
     def value(self, scope: Scope) -> Records:
         records = value_of(self.records, scope)
         if not isinstance(records, list | tuple):
-            raise Incomparable(f"`{self.describe()}` needs a list, but got {show(records)}")
+            raise WrongType(f"`{self.describe()}` needs a list, but got {show(records)}")
         try:
             return Records(sorted(records, key=lambda each: field_of(each, self.by)))
         except TypeError:
             values = show([field_of(each, self.by) for each in records])
-            raise Incomparable(f"`{self.describe()}` cannot order the values {values}") from None
+            raise WrongType(f"`{self.describe()}` cannot order the values {values}") from None
 
     def describe(self) -> str:
         return f"sorted({describe(self.records)} by {self.by})"

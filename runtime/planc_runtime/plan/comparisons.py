@@ -26,6 +26,10 @@ class InvalidComparison(Exception):
     """A comparison is neither true nor false. The text continues a sentence about it."""
 
 
+class TypeMismatch(InvalidComparison):
+    """No values of these types can be compared."""
+
+
 @dataclass(frozen=True, slots=True)
 class Range:
     """A range with both of its ends. As an amount, it is sampled uniformly."""
@@ -70,7 +74,7 @@ def with_type(value: Any) -> str:
 def _mismatch(left: Any, right: Any) -> InvalidComparison:
     has_range = isinstance(left, Range) or isinstance(right, Range)
     advice = "; `in` tests whether a number is in a range" if has_range else ""
-    return InvalidComparison(f"compares {with_type(left)}, with {with_type(right)}{advice}")
+    return TypeMismatch(f"compares {with_type(left)}, with {with_type(right)}{advice}")
 
 
 def _unanimous(results: Iterable[bool]) -> bool:
@@ -181,7 +185,7 @@ def _contains(whole: Any, part: Any) -> bool:
             return _any_item(whole, part, _item_matches)
         case None:
             raise TypeError("none contains nothing")
-    raise InvalidComparison(f"searches {with_type(whole)}, which contains nothing")
+    raise TypeMismatch(f"searches {with_type(whole)}, which contains nothing")
 
 
 def _is_in(part: Any, whole: Any) -> bool:

@@ -22,10 +22,17 @@ from planc_runtime.errors import PlancError
 from planc_runtime.interfaces.exchange import Quote
 from planc_runtime.plan.ambiguous_names import IS_KEY
 from planc_runtime.plan.cell_texts import CELL_TEXTS, texts_at
-from planc_runtime.plan.comparisons import LENIENT, STRICT, InvalidComparison
+from planc_runtime.plan.comparisons import LENIENT, STRICT, InvalidComparison, TypeMismatch
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import NodeSet, TestedName, field_of
-from planc_runtime.plan.scope import Incomparable, Missing, NotObserved, Scope, response_name
+from planc_runtime.plan.scope import (
+    Incomparable,
+    Missing,
+    NotObserved,
+    Scope,
+    WrongType,
+    response_name,
+)
 from planc_runtime.plan.sourcemap import assigned_name
 from planc_runtime.plan.value_formatting import show
 from planc_runtime.plan.value_range_checks import check_limit
@@ -480,7 +487,8 @@ class Binary(Expr):
         try:
             return (_STRICT_BINARY if scope.strict_types else BINARY)[self.symbol](left, right)
         except InvalidComparison as error:
-            raise Incomparable(f"`{self.describe()}` {error}") from None
+            kind = WrongType if isinstance(error, TypeMismatch) else Incomparable
+            raise kind(f"`{self.describe()}` {error}") from None
         except (TypeError, ZeroDivisionError) as error:
             shown = f"{show(left)} {self.symbol} {show(right)}"
             raise Missing(f"{shown} has no value: {error}") from None

@@ -14,7 +14,7 @@ from planc_runtime.plan.comparisons import with_type
 from planc_runtime.plan.compound_expr import Both, Call, IfElse, Items, Negate, OrNone, Text
 from planc_runtime.plan.expr import AsyncExpr, Binary, Expr, Field, NamedValue, Var
 from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.plan.scope import Incomparable, Missing, NodeDown, Scope
+from planc_runtime.plan.scope import Missing, NodeDown, Scope, WrongType
 from planc_runtime.plan.truth import is_true
 from planc_runtime.plan.value_formatting import show
 
@@ -81,7 +81,7 @@ class ForEachItem(Expr):
             if (items := _items_of(value)) is not None:
                 return candidate, items
             seen.append(f"`{candidate.describe()}` is {with_type(value)}")
-        raise Incomparable("; ".join([f"`{self.describe()}` names no list", *seen[-2:]]))
+        raise WrongType("; ".join([f"`{self.describe()}` names no list", *seen[-2:]]))
 
 
 def _candidates(part: Expr, scope: Scope) -> Iterator[Expr]:

@@ -76,7 +76,11 @@ class WrongItems(Missing):
 
 
 class Incomparable(Missing):
-    """A comparison or condition has values of the wrong types. `or none` does not hide this."""
+    """A comparison or condition is neither true nor false. `or none` does not hide this."""
+
+
+class WrongType(Incomparable):
+    """Its values have the wrong types. The plan may be at fault, and waiting does not help."""
 
 
 class Disagreement(Incomparable):

@@ -8,7 +8,7 @@ from typing import Any
 from planc_runtime.plan.comparisons import Range, type_name, with_type
 from planc_runtime.plan.expr import describe, value_of
 from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.plan.scope import Incomparable, Missing, NodeDown, Scope
+from planc_runtime.plan.scope import Missing, NodeDown, Scope, WrongType
 
 QUANTIFIERS = ("all", "any")
 LIST_CONDITIONS = (*QUANTIFIERS, "same")
@@ -16,7 +16,7 @@ LIST_CONDITIONS = (*QUANTIFIERS, "same")
 
 
 def is_true(condition: Any, scope: Scope) -> bool:
-    """Evaluate a condition. Raises Missing, or Incomparable if its value is no condition."""
+    """Evaluate a condition. Raises Missing, or WrongType if its value is no condition."""
     value = value_of(condition, scope)
     if isinstance(value, bool) or not scope.strict_types:
         return bool(value)
@@ -63,10 +63,10 @@ def describe_left_out(expression: Any, values: Each) -> str:
 
 
 def checked_list(function: str, argument: Any, value: Any, scope: Scope) -> Any:
-    """Return the argument for one of `LIST_CONDITIONS` in a claim. Raises Incomparable."""
+    """Return the argument for one of `LIST_CONDITIONS` in a claim. Raises WrongType."""
     # Python would go through the characters, or through the names of the fields.
     if isinstance(value, str | bytes | Mapping):
-        raise Incomparable(
+        raise WrongType(
             f"`{function}` needs a list, but `{describe(argument)}` is {with_type(value)}"
         )
     if function not in QUANTIFIERS or not isinstance(value, list | tuple | NodeSet):
@@ -83,7 +83,7 @@ def _truth(value: Any, subject: str, scope: Scope) -> bool:
         case Each() if len(value) == 1 and not value.left_out:
             return _truth(value[0], subject, scope)
         case list() | tuple() | Set() | Range() | NodeSet(single=False):
-            raise Incomparable(
+            raise WrongType(
                 f"{subject} is {with_type(value)}, which is no condition; "
                 "write `all(...)`, `any(...)` or `count(...) > 0`"
             )

@@ -69,7 +69,7 @@ def _case(random: Random, topics: Sequence[str], pace: int) -> Case | None:
     draft = kind(random, random.sample(fitting, min(len(fitting), random.randint(2, 6))), pace)
     try:
         plan = _filled(draft.plan(), random)
-        if random.randrange(5) >= 3:
+        if random.randrange(2):
             plan = re.sub("(?m)^scenario .*", rf"\g<0>\n  catches {draft.defect()}", plan)
         expected = expected_of(plan)
     except Unspecified:

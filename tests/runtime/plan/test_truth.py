@@ -154,7 +154,7 @@ def test_no_statement_lets_an_invalid_comparison_pass(
     unnoticed = [
         body
         for body, each in zip(bodies, invalid, strict=False)
-        if each.verdict.value != "failed" or "compares a number" not in each.because
+        if each.verdict.value != "inconclusive" or "compares a number" not in each.because
     ]
     assert unnoticed == []
     assert untyped.verdict.value == "passed"

@@ -13,7 +13,7 @@ _USUAL_SHARE = 2 / 3
 """The share of the budget that is spent on the faults that the plans claim to tolerate."""
 _SIM_SILENCE, _REAL_SILENCE = 300.0, 1800.0
 """The minimum seconds after which a run is considered unresponsive. On `sim`, time spent waiting
-for a CPU does not count. Elsewhere, the limit exceeds the default timeout of a scenario."""
+for a CPU does not count. Elsewhere, the limit exceeds the timeout of a usual scenario."""
 _SILENCE_FACTOR = 20
 _SIM_CLOSING, _REAL_CLOSING, _MAX_CLOSING_SHARE = 1.0, 10.0, 0.09
 """The seconds that are reserved for stopping the last runs and saving their results."""

@@ -27,7 +27,7 @@ from planc.vocabulary import BACKENDS
 from planc.vocabulary.keywords import SEVERITIES
 
 TIMEOUT = 600.0
-"""The default timeout of a scenario, in seconds."""
+"""The seconds that a scenario without a `timeout` may take beyond its declared durations."""
 
 
 def compare_scenario(
@@ -94,6 +94,8 @@ def compare_severities(
 def compare_run_settings(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     if old.timeout != new.timeout:
         verdict = by_size(old.timeout or TIMEOUT, new.timeout or TIMEOUT, WEAKER) or NEUTRAL
+        if new.timeout is None:
+            verdict = WEAKER if (old.timeout or 0) <= TIMEOUT else DIFFERENT
         texts = (seconds(old.timeout), seconds(new.timeout))
         differ.add(verdict, "timeout", "the timeout", old, new, texts=texts)
     if old.seed != new.seed:
@@ -137,7 +139,7 @@ def compare_idle_faults(differ: Differ, old: m.Scenario, new: m.Scenario) -> Non
 
 
 def seconds(value: float | None) -> str:
-    return f"{TIMEOUT:g}s (the default)" if value is None else f"{value:g}s"
+    return f"{TIMEOUT:g}s after its durations (the default)" if value is None else f"{value:g}s"
 
 
 def text_of_seed(seed: int | None) -> str:

@@ -117,6 +117,8 @@ class LoadRunner:
         """
         spec = self._spec(workload, rate)
         _check_limits(spec, seconds if until is None else None)
+        if seconds is None and spec.limit and spec.rate and spec.rate.end > 0:
+            self.context.allow_time(spec.rate.when(spec.limit))
         spec = replace(spec, values=replace(spec.values, generated=generated))
         spec = self.reserved_keys.with_evidence(spec, workload, seconds)
         spec, sender = self.policy.prepare(workload, spec, seconds, is_alone=is_alone)

@@ -39,6 +39,7 @@ from planc_runtime.plan.scope import (
     Scope,
     StatusUnavailable,
     WrongItems,
+    WrongType,
 )
 from planc_runtime.plan.truth import describe_left_out, is_true
 from planc_runtime.plan.value_formatting import show
@@ -60,6 +61,8 @@ class Sample:
     """
     condition_error: str = ""
     """An error in the condition itself."""
+    is_type_error: bool = field(default=False, kw_only=True)
+    """Whether that error is one of types, which decides nothing and ends a wait."""
     mistake: WrongItems | None = field(default=None, kw_only=True)
     roles: Sequence[tuple[str, str]] = ()
     """The (cluster, role) pairs that the condition refers to."""
@@ -201,7 +204,8 @@ def _with_evidence(
     if isinstance(missing, WrongItems):
         return Sample(None, seen, roles=roles, mistake=missing)
     if isinstance(missing, Incomparable):
-        return Sample(None, seen, condition_error=missing.message, roles=roles)
+        error, is_of_types = missing.message, isinstance(missing, WrongType)
+        return Sample(None, seen, condition_error=error, is_type_error=is_of_types, roles=roles)
     unavailable = [
         each for each in (missing, *scope.replaced) if isinstance(each, StatusUnavailable)
     ]

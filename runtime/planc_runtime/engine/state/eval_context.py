@@ -36,6 +36,8 @@ class EvalContext:
     """Waits for the next observation of a node."""
     warn: Callable[[str], None]
     """See `Scope.warn`."""
+    allow_time: Callable[[float], None]
+    """See `TimeLimit.allow`."""
     poll: Callable[[Iterable[StatusRead], float], Awaitable[None]] | None = None
     """See `Observer.refresh`. It is None in the contexts that the observer itself uses."""
     executions: Counter[Hashable] = field(default_factory=Counter)

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from planc_runtime.errors import OutOfTime
 
 TIMEOUT = 600.0
-"""The default timeout of a scenario, in seconds on the controller's clock."""
+"""The seconds on the controller's clock that a scenario may take beyond its declared durations."""
 SHORTEST_CALL_LIMIT = 10.0
 """Seconds that one call of user code may always take, so that a busy host fails no short test."""
 
@@ -20,6 +20,10 @@ class TimeLimit:
     timeout: asyncio.Timeout | None = None
     """Set while the body of the scenario runs."""
     seconds: float = TIMEOUT
+    is_default: bool = True
+    """False if the plan has a `timeout`, which includes all durations."""
+    declared: float = 0.0
+    """The seconds that the statements have added to a default timeout."""
     _suspensions: int = 0
     _left: float | None = None
     _has_body_ended: bool = False
@@ -48,6 +52,16 @@ class TimeLimit:
         if (deadline := self.timeout.when()) is None:
             return self.seconds if self._left is None else self._left
         return max(0.0, deadline - asyncio.get_running_loop().time())
+
+    def allow(self, seconds: float) -> None:
+        """Postpone a default timeout by the duration or the deadline of a statement that begins."""
+        if not self.is_default or (timeout := self.timeout) is None or timeout.expired():
+            return
+        self.declared += seconds
+        if (deadline := timeout.when()) is not None:
+            timeout.reschedule(deadline + seconds)
+        elif self._left is not None:
+            self._left += seconds
 
     def end_body(self) -> None:
         self._was_overrun = self.is_overrun()

@@ -15,7 +15,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.temporal_condition_evaluator import Conditions, evidence
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
-from planc_runtime.errors import Aborted, PlancError, StepFailed
+from planc_runtime.errors import Aborted, Inconclusive, PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults, uninterruptible
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.call_conditions import CallCondition
@@ -106,7 +106,7 @@ class AbortMonitor:
     async def _check(self, watch: _Watch) -> None:
         sample = (await self._sample(watch)).of_running_nodes()
         if sample.condition_error:
-            invalid = StepFailed(sample.condition_error)
+            invalid = (Inconclusive if sample.is_type_error else StepFailed)(sample.condition_error)
             invalid.location = watch.location
             self.abort(invalid)
         if sample.holds is None:

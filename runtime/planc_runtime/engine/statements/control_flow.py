@@ -117,7 +117,7 @@ class ControlFlow:
         found = await self.conditions.sample_now(condition)
         if found.holds is None:
             seen = "; ".join(evidence(found))
-            raise (Inconclusive if found.unseen else StepFailed)(
+            raise (Inconclusive if found.unseen or found.is_type_error else StepFailed)(
                 f"the condition of `when` could not be evaluated: {seen}"
             )
         return found.holds
@@ -142,6 +142,7 @@ class ControlFlow:
         """Yield until a condition holds. Raises StepFailed if it is false after its time."""
         await self.context.refresh(within)
         seconds = check_limit(limits.TIME_BOUND, number(within, self.context.scope()))
+        self.context.allow_time(seconds)
         clock = self.context.now
         since = clock()
         for count in itertools.count():
@@ -149,7 +150,7 @@ class ControlFlow:
             if last.holds:
                 self.recorder.pending.loop(location, f"repeat until {describe(condition)}", count)
                 return
-            if (began := clock()) >= since + seconds:
+            if (began := clock()) >= since + seconds or last.is_type_error:
                 error = self.conditions.load_expired(last, seconds, since, "")
                 error.follows_a_round = count > 0
                 raise error

@@ -239,6 +239,7 @@ class BlockRunner:
         stretch = self.config.options.stretch if until is None else 1.0
         length = None if seconds is None else number(seconds, self.context.scope()) * stretch
         check_limit(limits.DURATION if until is None else limits.TIME_BOUND, length or 0.0)
+        self.context.allow_time(length or 0.0)
         workloads, suites = [each for each in loads if isinstance(each, Workload)], []
         for each in dict.fromkeys(each for each in loads if isinstance(each, Suite)):
             runner = self.suites[each] = self.suites.get(each) or await self.open_suite(each)

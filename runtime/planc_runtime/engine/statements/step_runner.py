@@ -177,7 +177,8 @@ class StepRunner:
         rng = self._context.rng("wait", next(self._waits))
         await self._context.refresh(seconds)
         length = number(drawn(value_of(seconds, self._context.scope()), rng))
-        await asyncio.sleep(check_limit(limits.DURATION, length))
+        self._context.allow_time(check_limit(limits.DURATION, length))
+        await asyncio.sleep(length)
 
     def mark(self, name: Any) -> None:
         mark_name = render_template(name, self._context.scope())
@@ -253,6 +254,7 @@ class StepRunner:
     async def wait_until(self, condition: Any, within: Any) -> None:
         await self._context.refresh(within)
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
+        self._context.allow_time(seconds)
         self.properties.close_for(condition)
         self.late_effects.note_calls_in(condition)
         async with self._symptoms.limiting(None, condition, seconds):
@@ -282,6 +284,7 @@ class StepRunner:
     ) -> None:
         await self._context.refresh(within)
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
+        self._context.allow_time(seconds)
         statement_text = f"eventually within {seconds:g}s {describe(condition)}"
         part = self._recorder.part
         self.properties.close_for(condition)
@@ -312,6 +315,7 @@ class StepRunner:
         await self.starting.wait_for(condition)
         await self._context.refresh(seconds)
         length = check_limit(limits.DURATION, number(seconds, self._context.scope()))
+        self._context.allow_time(length)
         self.properties.close_for(condition)
         record = partial(
             self._recorder.record_expectation,
@@ -371,6 +375,7 @@ class StepRunner:
         earlier = {name: len(each.history) for name, each in self._oplog.call_histories.items()}
         is_awaited = isinstance(expectation, Appears | Agrees)
         bound = number(expectation.within, self._context.scope()) if is_awaited else 0.0
+        self._context.allow_time(bound)
         if ending := self._symptoms.ending(location, expectation, bound):
             present = await self._evaluator.cross_service_checks().check_now(expectation)
             if present.result is Result.FAILED:

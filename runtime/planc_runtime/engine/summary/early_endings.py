@@ -31,7 +31,7 @@ from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.exchange import NeverWorked, QuotingError, examples_in
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.plan.scope import Missing, WrongItems
+from planc_runtime.plan.scope import Missing, WrongItems, WrongType
 from planc_runtime.plan.sourcemap import PlanLine, end_of_loop, locate, module_map, statements_after
 from planc_runtime.results.summary import (
     WITHIN_BUDGET,
@@ -196,7 +196,7 @@ def _is_check(
 
 def _ended_step(error: PlancError, line: PlanLine) -> ExpectationSummary:
     """Return the step that ended the scenario as a result, with its line and its error."""
-    unproven = isinstance(error, Inconclusive)
+    unproven = isinstance(error, Inconclusive | WrongType)
     kind = next((k for type_, k in _KINDS.items() if isinstance(error, type_)), ResultKind.STEP)
     raised = error if isinstance(error, UserCodeFailed) else None
     return ExpectationSummary(

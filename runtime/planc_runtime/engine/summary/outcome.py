@@ -88,13 +88,14 @@ class ScenarioOutcome:
             set_verdict(summary, notes.ending, because)
             return
         self.observer.check_exits()
-        ending = Ending.COMPLETED if notes.ending is Ending.UNDECIDED else notes.ending
+        ending: Ending = Ending.COMPLETED if notes.ending is Ending.UNDECIDED else notes.ending
         if verdict_of([each.result for each in summary.expectations], (), ending) not in JUDGED:
             return
         if ending is Ending.UNSUPPORTED:
             # A later step that this backend cannot execute does not undo a failure.
             summary.remarks.append(f"the rest was skipped: {summary.because}")
             summary.skip = None
+        ending = self._doubt_failures_without_fault(ending)
         self._fail_unexpected_exits()
         summary.reasons += self._reasons(unreached)
         judge_parts(summary)
@@ -106,6 +107,22 @@ class ScenarioOutcome:
         notes.ending = ending
         set_verdict(summary, ending, because)
         self._explain()
+
+    def _doubt_failures_without_fault(self, ending: Ending) -> Ending:
+        """Make the lines inconclusive that a skipped fault may have failed. Return the ending."""
+        summary, missed = self.recorder.summary, list(self.inconclusive.missed_faults())
+        # With `allow idle-faults`, no line can be about the effect of a fault.
+        if not missed or self.config.declaration.idle_faults:
+            return ending
+        from planc_runtime.engine.verdicts.unapplied_faults import doubt_later_failures
+
+        doubted = doubt_later_failures(summary, missed, self.recorder.notes.claims)
+        # Only the step that has ended the run has no time.
+        steps = [each for each in doubted if each.at is None]
+        if ending is not Ending.FAILED_STEP or not steps:
+            return ending
+        summary.because = f"{steps[0].line}: {steps[0].measured}"
+        return Ending.INCOMPLETE
 
     def explain_again(self) -> None:
         """Renew the explanation of the verdict, after its results have gained details."""

@@ -20,6 +20,7 @@ from planc_runtime.engine.temporal_condition_evaluator import (
     evidence,
     not_rejected,
     require_seen_roles,
+    type_error,
     unseen,
 )
 from planc_runtime.engine.verdicts.baseline_comparison import Baselines
@@ -139,6 +140,8 @@ class ExpectationEvaluator:
         wanted = describe(expectation)
         if found.unseen:
             return unseen(found, wanted)
+        if found.is_type_error:
+            return type_error(found, wanted)
         if found.holds is None:
             first, *rest = evidence(found) or ["it could not be evaluated"]
             return Verdict(Result.FAILED, first, wanted, rest, examples=found.examples)

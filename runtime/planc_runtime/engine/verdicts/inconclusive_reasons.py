@@ -97,7 +97,9 @@ class InconclusiveReasons:
 
     def fault_reasons(self) -> Iterator[Reason]:
         """Yield a reason for each statement whose faults were not applied, or had no effect."""
-        yield from self._missed_faults()
+        for record in self.missed_faults():
+            text = f"`{record.name}` was {record.hold.value}: {record.proof}"
+            yield Reason(kind=ResultKind.FAULT_NOT_APPLIED, line=record.line, text=text)
         discount_unsent_requests(self.faults, self.oplog, self.phases)
         if not self._allows_idle_faults():
             for record in self.ineffective_faults():
@@ -120,13 +122,11 @@ class InconclusiveReasons:
                 "make the scenario reach one, or add an expectation outside the branches",
             )
 
-    def _missed_faults(self) -> Iterator[Reason]:
-        """Yield a reason for each statement none of whose faults is known to have been applied."""
+    def missed_faults(self) -> Iterator[FaultSummary]:
+        """Yield the first fault of each statement none of whose faults is known to be applied."""
         for faults in self._by_statement():
             if all(fault.record.hold is not InjectionStatus.INSTALLED for fault in faults):
-                record = faults[0].record
-                text = f"`{record.name}` was {record.hold.value}: {record.proof}"
-                yield Reason(kind=ResultKind.FAULT_NOT_APPLIED, line=record.line, text=text)
+                yield faults[0].record
 
     def _allows_idle_faults(self) -> bool:
         """Return whether the plan's `allow idle-faults` applies.

@@ -62,10 +62,16 @@ def build_state(
     view = ClusterView(
         topology, observations, oplog.values, lambda: recorder.has_failed_since_fault
     )
-    context = EvalContext(
-        view, oplog.history, world.now, config.rng, observations.polled.wait, recorder.remark
-    )
     time_limit, overload = TimeLimit(), OverloadMonitor(world.now)
+    context = EvalContext(
+        view,
+        oplog.history,
+        world.now,
+        config.rng,
+        observations.polled.wait,
+        recorder.remark,
+        time_limit.allow,
+    )
     return RunState(
         config,
         world,

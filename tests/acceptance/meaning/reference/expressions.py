@@ -201,10 +201,10 @@ def field(owner, name):
 
 
 def decide(condition, names):
-    """Return True or False, or else the class `Undecided` or `Invalid`."""
+    """Return True or False, or else the class `Undecided`, `Invalid` or `Partial`."""
     try:
         return is_true(evaluate(condition, names))
     except Undecided:
         return Undecided
-    except Invalid:
-        return Invalid
+    except Invalid as error:
+        return type(error)

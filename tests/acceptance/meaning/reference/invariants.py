@@ -6,7 +6,7 @@ from planc.syntax import nodes as n
 
 from .expressions import decide, variables
 from .ideal_system import Undecided, Unspecified
-from .truth import Invalid
+from .truth import Invalid, Partial
 
 OF_RUNNING_NODES = variables({"all()": all, "any()": any})
 
@@ -14,7 +14,7 @@ OF_RUNNING_NODES = variables({"all()": all, "any()": any})
 class Invariant:
     def __init__(self, statement, names):
         self.statement, self.names = statement, names
-        self.violations = {isinstance(statement, n.Never), Invalid}
+        self.violations = {isinstance(statement, n.Never), Partial}
         self.seen, self.possibly_seen = set(), set()
         self.start = self.undecided_since = None
 
@@ -23,7 +23,7 @@ class Invariant:
         holds = decide(self.statement.condition, self.names)
         if holds is Undecided:
             without_others = decide(self.statement.condition, self.names | OF_RUNNING_NODES)
-            holds = without_others if without_others in self.violations else holds
+            holds = without_others if without_others in (*self.violations, Invalid) else holds
         (self.seen if is_certain else self.possibly_seen).add(holds)
         if self.start is None:
             self.start = now
@@ -37,6 +37,10 @@ class Invariant:
         if self.violations & self.seen:
             return "failed"
         if self.violations & self.possibly_seen:
+            raise Unspecified
+        if Invalid in self.seen:
+            return "inconclusive"
+        if Invalid in self.possibly_seen:
             raise Unspecified
         if self.undecided_since is None:
             return "passed"

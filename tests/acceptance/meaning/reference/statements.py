@@ -19,7 +19,7 @@ from .invariants import Invariant
 from .loads import Fault, Loads, Run
 from .measures import Measures, claims_bad_service
 from .reports import named_clusters
-from .truth import Invalid, is_true
+from .truth import Invalid, Partial, is_true
 
 ENDLESS = 50
 """Rounds without any delay, after which a `repeat until` counts as timed out."""
@@ -225,8 +225,9 @@ class Interpreter:
             part.add(result)
 
     def check(self, statement, holds):
-        self.record(statement, "passed" if holds is True else "failed", self.part)
-        if holds is Invalid:
+        result = {True: "passed", Invalid: "inconclusive"}.get(holds, "failed")
+        self.record(statement, result, self.part)
+        if holds in (Invalid, Partial):
             self.invalid_lines.add(statement.span.line)
 
     def require(self, statement, holds):
@@ -241,7 +242,9 @@ class Interpreter:
 
     def becomes_true(self, statement, names):
         deadline = self.now + evaluate(statement.within, names)
-        while (holds := decide(statement.condition, names)) is not True and self.now < deadline:
+        while (holds := decide(statement.condition, names)) not in (True, Invalid):
+            if self.now >= deadline:
+                break
             yield
         return holds
 
@@ -252,7 +255,7 @@ class Interpreter:
     def repeat_until(self, loop, names):
         deadline, rounds = self.now + evaluate(loop.within, names), 0
         while (holds := decide(loop.condition, names)) is not True:
-            if self.now >= deadline or rounds == ENDLESS:
+            if self.now >= deadline or rounds == ENDLESS or holds is Invalid:
                 self.require(loop, holds)
             yield from self.block(loop.body, names)
             rounds += 1
@@ -370,5 +373,5 @@ class Interpreter:
             self.invariants.remove(invariant)
             result = invariant.result(self.now, is_on_timeline=self.timeline is not None)
             self.record(invariant.statement, result, self.part_of[id(invariant)])
-            if Invalid in invariant.seen:
+            if {Invalid, Partial} & invariant.seen:
                 self.invalid_lines.add(invariant.statement.span.line)

@@ -16,6 +16,10 @@ class Invalid(Exception):
     """A comparison could never be true, or a value is no condition."""
 
 
+class Partial(Invalid):
+    """A record is only a part of an item. This is the one error that is not one of types."""
+
+
 @dataclass(frozen=True)
 class Range:
     low: int
@@ -103,7 +107,7 @@ def contains(whole, part):
 def is_in(part, whole):
     is_found = contains(whole, part)
     if is_found and (kind(part), kind(whole)) == (dict, list) and part not in whole:
-        raise Invalid
+        raise Partial
     return is_found
 
 

@@ -20,7 +20,7 @@ from planc.optional.hunt.findings.failure_signature import Signature
 from planc.optional.hunt.findings.finding_store import Finding, FindingStore
 from planc.optional.hunt.findings.finding_text import ScenarioPlan, can_join, fit_beside, join
 from planc.optional.hunt.findings.finding_titles import as_title, occasion_of, promise_of
-from planc.optional.hunt.plans.plan_printer import FINDING_TITLE_PREFIX, print_plan
+from planc.optional.hunt.plans.plan_printer import FINDING_TITLE_PREFIX, IDLE_FAULTS, print_plan
 from planc.optional.hunt.trials.trial import Episode, PlanFile
 from planc_host.text_sanitizer import strip_escapes
 from planc_runtime.results.failure_text import row_lines
@@ -202,8 +202,9 @@ class FindingFile:
             if violation.kind is ResultKind.NOT_SERVING:
                 trial = replace(trial, must_serve=True)
             allowed = []
-            if trial.earlier and trial.base.has_checks:
-                allowed.append(("idle-faults", "a hunt does not require each fault to hit"))
+            has_missed_fault = scenario.failure.result.has_missed_fault
+            if (trial.earlier or has_missed_fault) and trial.base.has_checks:
+                allowed.append(IDLE_FAULTS)
             tags = [HUNT_ADVISORY] if self.advisory else []
             tags += [] if scenario.rate is None else [scenario.rate.tag]
             text = print_plan(

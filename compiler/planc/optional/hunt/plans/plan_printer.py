@@ -46,6 +46,10 @@ _ITERATIONS = 1000
 _OPENING_TIMEOUT = "25min"
 
 
+IDLE_FAULTS = ("idle-faults", "a hunt does not require each fault to hit")
+"""With this `allow` line, a fault that misses its target casts no doubt on a later failure."""
+
+
 def print_plan(
     trial: Trial,
     comments: Sequence[str] = (),
