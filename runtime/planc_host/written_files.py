@@ -78,6 +78,16 @@ def claim(folder: Path, outputs: Sequence[Output], *, ends_with_lock: bool = Fal
         exclude_names(folder, (n for e in entries.values() for n in e["names"]), _WORKING_FILES)
 
 
+def is_own(folder: Path, output: Output) -> bool:
+    """Return whether planc wrote all that an output holds. Raises OSError."""
+    try:
+        with _entries(folder) as entries:
+            _require_own(folder, [output], entries)
+    except ForeignFileError:
+        return False
+    return True
+
+
 def record(folder: Path, outputs: Sequence[Output] | None = None) -> None:
     """End the claims of these outputs, or else those that end with the lock.
 

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import os
-from contextlib import suppress
 from pathlib import Path
 
-from planc_runtime.errors import CannotRun
-from planc_runtime.results.report_outputs import claim_for_run, pages_of
+from planc_host.written_files import is_own
+from planc_runtime.results.report_outputs import pages_of
 from planc_runtime.results.run_summary import read_plan_source
 
 JUNIT = "junit.xml"
@@ -26,8 +25,7 @@ def remove_stale_junit(reports: Path, root: Path) -> None:
         if JUNIT in files and _is_deleted(Path(directory), root):
             pages = pages_of(Path(directory).relative_to(reports).as_posix())
             # The run does not need the place, so a file of the user's just stays.
-            with suppress(CannotRun):
-                claim_for_run(reports, [pages])
+            if is_own(reports, pages):
                 Path(directory, JUNIT).unlink(missing_ok=True)
 
 
