@@ -73,13 +73,13 @@ WITHOUT_NODES = {
     "lint": (),
     "fmt": (),
     "compile": (),
-    "recheck": ("reports/first/scenarios/test_reads",),
+    "recheck": ("reports/first/scenarios/test_reads/history.jsonl",),
     "list": (),
     "gaps": (),
     "diff": ("--against", "HEAD"),
     "show": (),
     "explain": ("plans/first.plan",),
-    "kubernetes": ("role",),
+    "kubernetes": ("role", "--namespace", "tests"),
     "lsp": (),
     "doctor": (),
     "eject": ("reads",),
@@ -116,20 +116,21 @@ def test_no_verb_is_left_out():
 
 
 @pytest.mark.parametrize(
-    ("mode", "is_ordinary"),
+    ("mode", "is_ordinary", "hunts"),
     [
-        ("sim", True),
-        ("root", False),
-        ("userns", True),
-        ("redirect", True),
-        ("loopback", True),
+        ("sim", True, True),
+        ("root", False, False),
+        ("userns", True, False),
+        ("redirect", True, False),
+        ("loopback", True, False),
+        # A hunt on real processes takes half a minute.
         *(
-            pytest.param(e, False, marks=pytest.mark.nightly)
-            for e in ("sim", "redirect", "loopback")
+            pytest.param(mode, mode == "userns", True, marks=pytest.mark.nightly)
+            for mode in ("root", "userns", "redirect", "loopback")
         ),
     ],
 )
-def test_only_planc_s_own_files_change(folder, mode, is_ordinary):
+def test_only_planc_s_own_files_change(folder, mode, is_ordinary, hunts):
     is_root = os.geteuid() == 0
     if not (is_root or is_ordinary):
         pytest.skip("this case needs root")
@@ -158,10 +159,12 @@ def test_only_planc_s_own_files_change(folder, mode, is_ordinary):
     git(project, "commit", "-qm", "The user's files")
 
     for verb, options in WITH_NODES.items():
-        start("planc", verb, *options, statuses=(0, 3) if verb == "hunt" else (0,))
-        assert state(before) == before, verb
+        if hunts or verb != "hunt":
+            start("planc", verb, *options, statuses=(0, 3) if verb == "hunt" else (0,))
+            assert state(before) == before, verb
     start("pytest")
     if mode == "sim":
+        start("planc", "run", "--coverage")
         for verb, options in WITHOUT_NODES.items():
             start("planc", verb, *options, statuses=(0, 1))
 

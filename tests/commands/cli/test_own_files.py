@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from planc.execution.runner.report_pipeline import RunReports
+from planc.optional.runner_image import builder
 from planc_host import written_files
 from planc_runtime.errors import CannotRun
 from planc_runtime.report.__main__ import main as render_again
@@ -71,6 +72,17 @@ def test_a_file_in_the_way_stops_the_command(demo, planc, command, name):
     assert ("planc.yaml" if "hunt" in name else "--reports DIR") in done.err
     left = {each.name for each in Path("reports").rglob("*") if each.is_file()}
     assert left - {written_files.LOCK} == {path.name}
+
+
+@pytest.mark.only_on("Linux")
+def test_the_runner_image_replaces_only_a_runner_image(project, planc):
+    (archive := Path("planc-image.tar")).write_text(MINE)
+    done = planc("kubernetes", "image", "--image", "planc:1")
+
+    assert (done.status, archive.read_text()) == (2, MINE)
+    assert "--output FILE" in done.err
+    builder._write(archive, "planc:1", [])
+    assert builder._is_runner_image(archive)
 
 
 def test_bare_pytest_stops_too(project):

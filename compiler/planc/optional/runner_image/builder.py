@@ -43,6 +43,11 @@ def build_image(
         raise UsageError(
             f"cannot write the archive to {output}", "name a file in an existing folder"
         )
+    if os.path.lexists(output) and not _is_runner_image(output):
+        raise UsageError(
+            f"the archive would replace `{output}`, but it is not planc's",
+            "move or delete that file, or write the archive elsewhere: --output FILE",
+        )
     # planc has a layer of its own, so that a change to it leaves the large layers cached.
     dependencies, own = Layer(), Layer()
     included = packages.resolve(["aiohttp", *requirements], client_extras=client_extras)
@@ -59,6 +64,14 @@ def build_image(
         partial.unlink(missing_ok=True)
     prune(cache)
     return [package.name for package in included]
+
+
+def _is_runner_image(archive: Path) -> bool:
+    """The archive begins with the image's configuration, which has planc's variables."""
+    if not archive.is_file():
+        return False
+    with archive.open("rb") as file:
+        return f"SSL_CERT_FILE={system.ENVIRONMENT}/".encode() in file.read(4 * tarfile.BLOCKSIZE)
 
 
 def _write(output: Path, name: str, layers: Sequence[Path]) -> None:
