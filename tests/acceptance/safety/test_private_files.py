@@ -14,6 +14,7 @@ import pytest
 from tests.support import sandboxes
 
 from planc_runtime.optional.linux.detection import network_mode
+from support.docker import require_engine
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
 folder, user = sandboxes.folder, sandboxes.user
@@ -133,12 +134,12 @@ def root(folder):
 
 
 def run(root, user, place, plan, *options):
-    """Run a plan on `sim` or in a network mode, and check that it has changed no file."""
+    """Run a plan on a backend or in a network mode, and check that it has changed no file."""
     if place == "root" and (user or os.geteuid()):
         pytest.skip("that mode needs root")
     (root / "plans/p.plan").write_text(HEAD + plan)
-    folder, backend = root.parents[1], "sim" if place == "sim" else "local"
-    variables = {} if place == "sim" else {network_mode.VARIABLE: place}
+    folder, backend = root.parents[1], "local" if place in network_mode.MODES else place
+    variables = {network_mode.VARIABLE: place} if backend == "local" else {}
     settings = sandboxes.as_user(user, folder, **variables)
     before = contents(root)
     ended = subprocess.run(
@@ -165,6 +166,14 @@ def test_each_scenario_starts_from_the_files_and_leaves_them_alone(root, user, p
     output = run(root, user, place, plan)
 
     assert "3 passed in" in output, output
+
+
+def test_on_docker_a_setup_and_a_sandbox_get_a_copy(root):
+    require_engine()
+
+    output = run(root, None, "docker", COMMANDS + SANDBOX.replace("PORT", "5432"))
+
+    assert "2 passed in" in output, output
 
 
 @pytest.mark.parametrize("place", ["redirect", "loopback"])

@@ -107,13 +107,27 @@ def test_even_once_runs_a_command_whose_effect_no_copy_has(project):
     }
     scripts = {name: f"echo > out\n{script}" for name, (script, _) in cases.items()}
     text = services(project, "once", **scripts)
+    (project.root / "flag").touch()
     for _ in range(2):
-        (project.root / "flag").touch()
         found = run(project, text)
         assert {
             name: found[name][0] for name in cases if cases[name][1] not in found[name][0]
         } == {}
-    assert (project.root / "count").read_text() == "x\n" * 4
+    assert not (project.root / "count").exists()
+
+
+@on_local
+def test_no_copy_hides_that_an_earlier_command_has_changed_an_input(project):
+    seed = project.root / "seed"
+    seed.write_text("real\n")
+    text = services(project, "once", db=f"cat {seed} > out")
+    changing = text.replace("setup once", f"setup always \"sh -c 'echo own >{seed}'\"\nsetup once")
+
+    def found(plan: str) -> str:
+        project.run(plan, "expect db.n1.running", "local")
+        return next(project.root.glob("reports/**/n1.log")).read_text().partition("up\n")[0]
+
+    assert [found(each) for each in (changing, text, changing)] == ["own\n", "real\n", "own\n"]
 
 
 @on_local

@@ -7,6 +7,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import contextvars
+import functools
 import itertools
 import time
 from collections.abc import Callable, Collection, Mapping, Sequence
@@ -64,12 +65,14 @@ from planc_runtime.optional.backends.docker.node import DockerNode, HostFaultCal
 from planc_runtime.optional.backends.docker.node_commands import ContainerCommands
 from planc_runtime.optional.backends.docker.node_disk import FileAccess, remove_journals
 from planc_runtime.optional.backends.docker.ownership_labels import Labels
+from planc_runtime.optional.backends.docker.project_files import ProjectFiles
 from planc_runtime.optional.backends.docker.reaper_client import Reaper, remove_orphans
 from planc_runtime.optional.backends.docker.storage.bind_copies import BindCopies
 from planc_runtime.optional.backends.docker.storage.scratch import Scratch
 from planc_runtime.optional.backends.docker.storage.volumes import Volumes
 from planc_runtime.optional.linux.host_faults import interception_needs
 from planc_runtime.optional.linux.host_faults.fault_rule_merging import State
+from planc_runtime.optional.linux.netns import localhost_routes
 from planc_runtime.optional.linux.netns.network import TESTER
 from planc_runtime.optional.linux.process.child_crash_evidence import confirm_crash
 from planc_runtime.optional.linux.process.procfs import Process
@@ -98,6 +101,7 @@ class DockerWorld(InterceptedWorld):
         self._images = ImageStore(engine, options)
         self._nodes: dict[str, DockerNode] = {}
         self._data = short_data_path(settings)
+        self._project = ProjectFiles(settings)
         self._ports = itertools.count(_FIRST_PORT)
         self._faults = DockerHostFaults(self._send_state, settings.seed)
         self._watch = ExitWatcher(engine, self._run_labels, self._on_exit)
@@ -146,6 +150,7 @@ class DockerWorld(InterceptedWorld):
             names,
             self._images,
             self._volumes,
+            self._project,
             network.host_of,
         )
         self.capabilities, self.missing = capabilities.detect(
@@ -220,6 +225,7 @@ class DockerWorld(InterceptedWorld):
             fault_calls,
             self._instrumentation,
             FileAccess(self.network.rpc),
+            functools.partial(localhost_routes.translate, self.network.rpc, placement),
         )
         self._nodes[name] = node
         return placement
@@ -261,6 +267,8 @@ class DockerWorld(InterceptedWorld):
         """Run a program of this host on a host of the test network; see `CanExec`."""
         if command.launch is not None:
             require_host(f"`{command.argv[0]}` runs on this host, where it may write any file")
+            has_image = self._has_image(command.launch)
+            command = await self._project.for_command(command, has_image=has_image)
         host = self.network.host_of(host)
         await self._holders.ready({host})
         self.network.place(host)
@@ -469,6 +477,7 @@ class DockerWorld(InterceptedWorld):
             self._watch.close()
             self._inspections.close()
             self._close_watches()
+            self._project.close()
             if self._network is not None:
                 self._network.close()
             self._engine.close()

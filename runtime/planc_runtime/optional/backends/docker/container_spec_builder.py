@@ -24,6 +24,7 @@ from planc_runtime.optional.backends.docker.image_process import image_process, 
 from planc_runtime.optional.backends.docker.images.image import Image
 from planc_runtime.optional.backends.docker.images.store import ImageStore
 from planc_runtime.optional.backends.docker.ownership_labels import Labels
+from planc_runtime.optional.backends.docker.project_files import ProjectFiles
 from planc_runtime.optional.backends.docker.storage.volumes import Volumes
 
 _BIN_DIRECTORIES = ("bin", "sbin", "shims")
@@ -45,6 +46,7 @@ class SpecBuilder:
     names: Path
     images: ImageStore
     volumes: Volumes
+    project: ProjectFiles
     host_of: Callable[[str], str] = str
 
     def __post_init__(self) -> None:
@@ -55,10 +57,12 @@ class SpecBuilder:
         self._first_launches.setdefault(placement.name, launch)
         image = await self.images.of(launch)
         if image is None:
-            return self._on_host_files(launch, placement, holder)
+            return await self._on_host_files(launch, placement, holder)
         return await self._on_image(launch, placement, holder, image)
 
-    def _on_host_files(self, launch: Launch, placement: Placement, holder: str) -> ContainerSpec:
+    async def _on_host_files(
+        self, launch: Launch, placement: Placement, holder: str
+    ) -> ContainerSpec:
         prefix = user_prefix.of(launch)
         argv = command_line.command(
             replace(launch, argv=launch.argv and launch.argv[len(prefix) :]), placement
@@ -72,7 +76,9 @@ class SpecBuilder:
             argv=(*prefix, *argv),
             env=command_line.environment(launch, self.settings.directory),
             folder=launch.cwd or placement.data,
-            mounts=tuple(self._mounts(launch, placement, program)),
+            mounts=tuple(
+                await self.project.for_node(launch, self._mounts(launch, placement, program))
+            ),
             labels=self.run_labels.of(placement.name),
             network=holder,
             user=own_user(),

@@ -8,7 +8,7 @@ import asyncio
 import functools
 import signal
 import time
-from collections.abc import Awaitable, Callable, Hashable
+from collections.abc import Awaitable, Callable, Hashable, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 from planc_runtime.backend_support.file_damage import Volumes
@@ -87,6 +87,7 @@ class DockerNode:
         fault_calls: HostFaultCalls,
         instrumentation: Instrumentation,
         access: FileAccess,
+        route_localhost: Callable[[Mapping[int, str]], None],
     ) -> None:
         self._placement = placement
         self.log = LocalLog(placement)
@@ -96,6 +97,7 @@ class DockerNode:
         self._engine = engine
         self._access = access
         self._specs = specs
+        self._route_localhost = route_localhost
         self._holders = holders
         self._fault_calls = fault_calls
         self._shares_data = False
@@ -174,6 +176,8 @@ class DockerNode:
     async def _begin(self, launch: Launch) -> Incarnation:
         holder = await self._holders.of(self._placement.name, launch.container)
         spec = await self._specs.make(launch, self._placement, holder)
+        if launch.sandbox is not None:
+            self._route_localhost(launch.sandbox.localhost)
         self._launch, self._image = launch, await self._specs.images.of(launch)
         if launch.coverage and self._image is None:
             self.coverage.on_host_files(spec, launch)

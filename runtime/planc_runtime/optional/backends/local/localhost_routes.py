@@ -10,8 +10,8 @@ from functools import partial
 from planc_runtime.errors import CannotRun
 from planc_runtime.optional.backends.local.network_setup import Network
 from planc_runtime.optional.backends.local.node import LocalNode
+from planc_runtime.optional.linux.netns.localhost_routes import translate
 from planc_runtime.optional.linux.netns.network import NetnsNetwork
-from planc_runtime.optional.linux.netns.rpc_client import NetnsError
 from planc_runtime.optional.linux.proxy.network import RedirectNetwork
 
 _CHUNK = 1 << 16
@@ -26,7 +26,7 @@ class LocalhostRoutes:
         """Lead each port to the same port of a node. Raises CannotRun."""
         addresses = {port: self._nodes[name].placement.address for port, name in targets.items()}
         if isinstance(self._network, NetnsNetwork):
-            self._translate(self._network, node, targets)
+            translate(self._network.rpc, node.placement, targets)
         elif isinstance(self._network, RedirectNetwork):
             self._network.localhost[node.placement.name] = addresses
         else:
@@ -37,17 +37,6 @@ class LocalhostRoutes:
         for relay in self._relays.values():
             if not relay.cancel() and not relay.cancelled() and relay.exception() is None:
                 relay.result().close()
-
-    def _translate(
-        self, network: NetnsNetwork, node: LocalNode, targets: Mapping[int, str]
-    ) -> None:
-        """Most services work without the routes, so a kernel without NAT only leaves a line."""
-        try:
-            name = node.placement.name
-            network.rpc.request("forward_localhost", name=name, targets=[*targets.items()])
-        except NetnsError as error:
-            with node.log.path.open("a", encoding="utf-8") as file:
-                file.write(f"planc: localhost leads to no other cluster here ({error.strerror})\n")
 
     async def _relay(self, port: int, address: str, target: str) -> None:
         """Take a port of this host's own localhost. Its owner would get the node's writes."""
