@@ -97,7 +97,10 @@ class ProjectCopy:
         target = Path(os.path.normpath(os.path.join(os.path.dirname(link), text)))
         if not os.path.isabs(text) and target.is_relative_to(self.project):
             return text
-        return self.relocated(os.path.realpath(link))
+        real = os.path.realpath(link)
+        # A relative link also works where the copy is mounted in the project's place.
+        is_copied = self.relocated(real) != real
+        return os.path.relpath(real, os.path.dirname(link)) if is_copied else real
 
     def _link_rest_of_repository(self) -> None:
         """Keep a path such as `../shared` working in a project that is part of a repository."""

@@ -6,7 +6,6 @@ However a scenario ends, its faults are healed, its resources are closed and its
 from __future__ import annotations
 
 import asyncio
-import time
 import traceback
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
@@ -94,7 +93,7 @@ class Lifecycle:
     replica_survey: ReplicaSurvey | None = None
 
     async def run(self, parameters: Mapping[str, Any]) -> None:
-        completed, started = False, time.time()
+        completed = False
         PROTECTION.set(Protection(self._protected_seconds, self._record_abandoned))
         try:
             await self._set_up(parameters)
@@ -116,7 +115,7 @@ class Lifecycle:
                     self.recorder.notes.ended_before_load = not (completed or has_loads)
                     await self._heal(completed=completed)
                     await self._check(completed=completed)
-                    self._mention_project_files(started)
+                    self._mention_project_files()
                 finally:
                     self._store()
                 if completed and await self.missed_deadlines.finish(self.recorder.summary):
@@ -259,11 +258,11 @@ class Lifecycle:
             "scenario", phase="done", verdict=self.recorder.summary.verdict.value, because=because
         )
 
-    def _mention_project_files(self, started: float) -> None:
+    def _mention_project_files(self) -> None:
         if traits_of(self.topology.world.name).local_programs:
             from planc_runtime.engine.startup.project_remarks import add_remarks
 
-            add_remarks(self.recorder.summary, self.topology, self.config, started)
+            add_remarks(self.recorder.summary, self.topology, self.config)
         summary, names = self.recorder.summary, self.config.declaration.body.__globals__
         if summary.verdict in JUDGED:
             has_passed = summary.verdict in AS_EXPECTED

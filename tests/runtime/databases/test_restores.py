@@ -156,14 +156,17 @@ def test_a_sandbox_restores_its_own_copy_of_the_users_file(folder, user):
     assert [each.read_bytes() for each in folder.glob("app.db*")] == [before]
 
 
-def test_the_users_sqlite_file_is_only_read(folder):
+def test_the_users_sqlite_file_is_only_read(folder, monkeypatch):
+    # A copy of the project does not protect the files beside it.
+    monkeypatch.setenv("PLANC_NETWORK_MODE", "redirect")
     for name in ("soft", "hard"):
         (folder / name).touch()
-    links = 'setup once "ln -s {project}/soft soft"\nsetup once "ln {project}/hard hard"'
+    links = f'setup once "ln -s {folder}/soft soft"\nsetup once "ln {folder}/hard hard"'
     paths = (folder / "app.db", "DATA/soft", "DATA/hard")
     held = [sqlite("DATA/app.db"), step("hold"), step("only_reads", "the cluster is held")]
     refused = step("only_reads", "may outlast the scenario")
-    check(folder, application(links), *([sqlite(each), refused] for each in paths), held)
+    scenarios = ([sqlite(each), refused] for each in paths)
+    check(folder / "project", application(links), *scenarios, held)
 
 
 @pytest.fixture

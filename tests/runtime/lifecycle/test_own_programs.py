@@ -150,8 +150,7 @@ def test_a_power_cut_neither_touches_nor_vouches_for_data_in_the_project(project
     assert summary.verdict == verdict, summary.because
     if folder == ".":
         assert "rows, outside `{node.data}`" in summary.because
-        assert summary.remarks[0].startswith("rows changed")
-        assert Path("rows").read_text() == "row\nrow\n"
+        assert not Path("rows").exists()
 
 
 def edited(name: str) -> None:
@@ -206,6 +205,7 @@ def test_an_old_program_behind_a_start_script_gets_a_remark(project, command):
     write({**TS, "dist/api.js": SERVER, "run.sh": '#!/bin/sh\nexec "$(dirname "$0")/dist/api.js"'})
     edited("src/a.ts")
     summary = project.run(app(f'command "{command}"'), "expect n1.running", "local")
+    assert summary.verdict == "passed", summary.because
     assert summary.remarks[0].startswith("dist/api.js is older than src/a.ts")
 
 

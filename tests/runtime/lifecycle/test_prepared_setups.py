@@ -125,9 +125,9 @@ def test_no_copy_hides_that_an_earlier_command_has_changed_an_input(project):
 
     def found(plan: str) -> str:
         project.run(plan, "expect db.n1.running", "local")
-        return next(project.root.glob("reports/**/n1.log")).read_text().partition("up\n")[0]
+        return next(project.root.glob("reports/**/n1.log")).read_text().split()[1]
 
-    assert [found(each) for each in (changing, text, changing)] == ["own\n", "real\n", "own\n"]
+    assert [found(each) for each in (changing, text, changing)] == ["own", "real", "own"]
 
 
 @on_local

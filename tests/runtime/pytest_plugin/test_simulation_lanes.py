@@ -109,18 +109,17 @@ def processes(root: Path, count: int) -> list[str]:
     return [(folder(root, number) / "files/process").read_text() for number in range(count)]
 
 
-def test_lanes_give_way_to_the_session_before_a_shared_write(tmp_path: Path) -> None:
+def test_lanes_give_way_to_the_session_before_what_the_view_does_not_cover(tmp_path: Path) -> None:
     shared = tmp_path / "shared"
-    append, read = f"open('{shared}', 'a').write('x')", f"assert open('{shared}').read() == 'x'"
-    write_project(tmp_path, "print('hello')", "sys.exit(3)", append, read)
+    native = "import ctypes; ctypes.CDLL(None).getpid"
+    write_project(tmp_path, f"open('{shared}', 'a').write('x')", "sys.exit(3)", native, "pass")
     in_sequence = run(tmp_path, 1)
     events = [(folder(tmp_path, n) / "events.jsonl").read_bytes() for n in range(4)]
     assert len({*processes(tmp_path, 4)}) == 1
-    shared.unlink()
 
     assert run(tmp_path, 3) == in_sequence
     assert "3 passed" in in_sequence
-    assert shared.read_text() == "x"
+    assert not shared.exists()
     assert [(folder(tmp_path, n) / "events.jsonl").read_bytes() for n in range(4)] == events
     first, second, third, fourth = processes(tmp_path, 4)
     assert third == fourth

@@ -23,7 +23,6 @@ def install() -> Iterator[Patches]:
         file_writes,
         log_output,
         memory_maps,
-        native_databases,
         native_libraries,
         nested_event_loops,
         path_operations,
@@ -56,7 +55,6 @@ def install() -> Iterator[Patches]:
             ca_certificates,
             breakpoints,
             nested_event_loops,
-            native_databases,
             native_libraries,
             sqlite,
         ):

@@ -143,10 +143,11 @@ class NodePlacer:
 
         if not isinstance(world := self.topology.world, HasSandbox):
             return
+        gaps = Gaps(sandbox="this host allows only a copy of the project")
         if (holder := world.prepare_sandbox(self.config.builds.withheld)) is not None:
-            self.topology.sandbox_holder = holder.pid
-            if warning := Gaps(processes=holder.gap).warning(machine):
-                self.config.announce(f"warning: {warning}")
+            self.topology.sandbox_holder, gaps = holder.pid, Gaps(processes=holder.gap)
+        if warning := gaps.warning(machine):
+            self.config.announce(f"warning: {warning}")
 
     def _share_network(self, machine: str, owner: str) -> None:
         world = self.topology.world

@@ -1,20 +1,12 @@
-"""Remarks on nodes that run the project's files: old programs, copied set-ups and stray data."""
+"""Remarks on nodes that run the project's files: old programs and copied set-ups."""
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 from functools import partial
-from itertools import islice
 from pathlib import Path
 
 from planc_host.bundled_libraries import BUNDLED_FOLDER
-from planc_host.output_folders import (
-    is_cache_folder,
-    is_in_scenario_folder,
-    is_report_directory,
-)
 from planc_runtime.code_coverage.source_tree import SourceTree
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.program_lookup import hidden_programs, runs_from_image
@@ -27,15 +19,10 @@ from planc_runtime.engine.startup.start_advice import start_advice
 from planc_runtime.interfaces.setups import Reuse
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.result_kinds import Routine
-from planc_vocabulary.source_languages import language_of
-
-_MAX_FILES = 5000
 
 
-def add_remarks(
-    summary: ScenarioSummary, topology: Topology, config: ScenarioConfig, started: float
-) -> None:
-    """Call this after the scenario, because a start script may build the program itself."""
+def add_remarks(summary: ScenarioSummary, topology: Topology, config: ScenarioConfig) -> None:
+    """Call this after the scenario, whose verdict decides which remarks matter."""
     own = [each for each in topology.nodes() if not each.external and not each.spare]
     nodes = [each for each in own if not runs_from_image(each.service, topology.world)]
     if summary.verdict in (ScenarioVerdict.ERROR, ScenarioVerdict.FAILED):
@@ -47,10 +34,7 @@ def add_remarks(
     tree = SourceTree(config.root)
     with config.builds.own_reads():
         summary.old_programs = list(_old_programs(nodes, tree))
-    found = list(summary.old_programs)
-    if not config.options.verdict_only:
-        found += _stray_data(nodes, tree, started)
-    summary.remarks[:0] = dict.fromkeys(found)
+    summary.remarks[:0] = dict.fromkeys(summary.old_programs)
     summary.remarks += [*of_setups, *dict.fromkeys(_programs_of_wheels(nodes, config.root))]
 
 
@@ -94,34 +78,3 @@ def _old_programs(nodes: Sequence[ClusterNode], tree: SourceTree) -> Iterator[st
                     f"{name} is older than {source}; build it again, or give the service "
                     f'{node.service.name} a `build command "..."`'
                 )
-
-
-def _stray_data(nodes: Sequence[ClusterNode], tree: SourceTree, started: float) -> Iterator[str]:
-    folders = {working_folder(e.launch).resolve(): e for e in nodes if e.launch}
-    for folder, node in folders.items():
-        if folder.is_relative_to(tree.root) and not is_in_scenario_folder(folder):
-            files = islice(_data_files(folder, tree), _MAX_FILES)
-            if changed := next((each for each in files if _was_written(each, started)), None):
-                yield (
-                    f"{changed.relative_to(tree.root)} changed while {node.service.name} ran in "
-                    "the project; keep data in `{node.data}`, or all nodes and scenarios share it"
-                )
-
-
-def _data_files(folder: Path, tree: SourceTree) -> Iterator[Path]:
-    for parent, folders, files in os.walk(folder):
-        inner = (Path(parent, each) for each in folders)
-        folders[:] = [
-            each.name
-            for each in inner
-            if os.access(each, os.R_OK | os.X_OK) and not is_cache_folder(each)
-            if not is_report_directory(each) and tree.may_contain_source(each)
-        ]
-        edited = {e for e in files if language_of(e) or e.endswith(".plan") or e.startswith(".")}
-        yield from (Path(parent, each) for each in files if each not in edited)
-
-
-def _was_written(file: Path, since: float) -> bool:
-    with suppress(OSError):
-        return file.stat().st_mtime > since
-    return False

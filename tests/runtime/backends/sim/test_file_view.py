@@ -26,6 +26,7 @@ CHANGES = {
     "an existing file": "open('a', 'x')",
     "temporary files": "shutil.move(tempfile.mkstemp()[1], 'a'); tempfile.TemporaryFile(dir='d')",
     "SQLite": "sqlite3.connect('db').executescript('pragma journal_mode=wal; drop table t')",
+    "a shelf": "import shelve; s = shelve.open('db-s'); s['k'] = 1; s.close(); shelve.open('db-s')",
     "SQLite by itself": "sqlite3.connect('file:db?vfs=unix', uri=True).execute('drop table t')",
 }  # fmt: skip
 PROGRAM = """

@@ -45,7 +45,7 @@ class StartLibrary:
 
     def _service(self, name: str, command: str) -> Iterator[str]:
         options = self.options
-        yield "sandbox  # It works on a copy of the project's files."
+        yield "sandbox  # It runs in the project's root."
         if name == self.names[0]:
             yield from (f"build command {_program(each)}" for each in options.builds)
             yield from (f"setup once {_program(each)}" for each in options.setups)

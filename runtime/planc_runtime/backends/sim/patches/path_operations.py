@@ -11,7 +11,8 @@ import errno
 import io
 import os
 import tempfile
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from functools import partial
 from typing import Any
 
 from planc_runtime.backends.sim import file_calls
@@ -46,6 +47,8 @@ _WRITING = (
 )  # fmt: skip
 _OF_LINKS = frozenset({"readlink", "lchmod", "lchown", "lchflags", "mkfifo", "mknod"})
 """These calls do not follow a link at the end of their path."""
+_DBM_SUFFIXES = {"dbm.gnu": (), "dbm.ndbm": (".db", ".dir", ".pag")}
+"""The modules behind `shelve` whose C code opens files."""
 _RealFileIO = io.FileIO
 
 
@@ -81,6 +84,8 @@ def apply(patches: Patches) -> None:
         patches.function(os, name, per_process(getattr(real, name), simulated, nodes_only=True))
     temporary = per_process(tempfile.gettempdir, _temporary_folder, nodes_only=True)
     patches.function(tempfile, "gettempdir", temporary)
+    for module, suffixes in _DBM_SUFFIXES.items():
+        patches.when_imported(module, partial(_patch_dbm, patches, suffixes))
     patches.undo(descriptors.clear)
 
 
@@ -117,6 +122,23 @@ def place_to_write(
     if not real.fstat(path).st_nlink or not (opened := path_of(path)).startswith("/"):
         return path
     return path if (place := files.for_writing(opened)) == opened else place
+
+
+def native_place(process: Process, name: Any, suffixes: Iterable[str]) -> str:
+    """Return the path for C code that writes a file, and others with suffixes beside it."""
+    path, files = absolute_path(process, name), process.loop.files
+    for suffix in suffixes:
+        files.for_writing(path + suffix)
+    return files.for_writing(path)
+
+
+def _patch_dbm(patches: Patches, suffixes: Iterable[str], module: Any) -> None:
+    real_open = module.open
+
+    def open_in_view(process: Process, name: Any, *args: Any) -> Any:
+        return real_open(native_place(process, name, suffixes), *args)
+
+    patches.set(module, "open", per_process(real_open, open_in_view, nodes_only=True))
 
 
 def _temporary_folder(process: Process) -> str:

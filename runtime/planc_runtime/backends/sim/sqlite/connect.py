@@ -6,8 +6,8 @@ import os
 from typing import Any
 from urllib.parse import quote, unquote, urlsplit
 
-from planc_runtime.backends.sim.patches.native_databases import native_place
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
+from planc_runtime.backends.sim.patches.path_operations import native_place
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.sqlite.vfs import NAME, installed
 

@@ -44,6 +44,10 @@ def read(raw: bytes) -> Endpoint | None:
     return None
 
 
+def is_internet(raw: bytes) -> bool:
+    return int.from_bytes(raw[_FAMILY], "little") in (socket.AF_INET, socket.AF_INET6)
+
+
 def localhost_port(raw: bytes) -> int:
     """Return the port in a sockaddr for 127.0.0.1 or ::1, and 0 for any other."""
     if (named := read(raw)) is not None:

@@ -32,7 +32,8 @@ class Redirector:
     """The handlers for one incarnation, which run in its node supervisor's loop.
 
     A node with `sandbox` has `localhost`, the address to which each of its ports leads. Its other
-    ports lead to the node itself, and never to a server of the developer.
+    ports lead to the node itself, and TCP reaches no host outside the world, such as the database
+    that the developer's `.env` names.
     """
 
     def __init__(
@@ -70,13 +71,13 @@ class Redirector:
         raw = read_address(call)
         named = sockaddr.read(raw)
         resolver = self._resolver
-        if (
-            self._localhost is not None
-            and (port := sockaddr.localhost_port(raw))
-            and self._is_stream(call)
-        ):
-            named = sockaddr.Endpoint(self._localhost.get(port, resolver.own), port, False)
-            rewrite(self._broker, call, sockaddr.encode(raw, named.address, port))
+        if self._localhost is not None and sockaddr.is_internet(raw) and self._is_stream(call):
+            if port := sockaddr.localhost_port(raw):
+                named = sockaddr.Endpoint(self._localhost.get(port, resolver.own), port, False)
+                rewrite(self._broker, call, sockaddr.encode(raw, named.address, port))
+            elif named is None or named.address.rpartition(".")[0] != resolver.prefix:
+                self._broker.respond(call, errno.ENETUNREACH)
+                return
         if named is None or named.port == 0:
             pass
         elif named.address == _LOCALHOST and is_listening(resolver.own, named.port):
