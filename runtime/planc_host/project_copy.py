@@ -6,6 +6,8 @@ arguments and their variables name it instead; see `ProjectCopy.relocated`.
 
 from __future__ import annotations
 
+import errno
+import json
 import os
 import re
 import shutil
@@ -35,11 +37,16 @@ class ProjectCopy:
         self._kept = {form for each in own for form in _spellings(each)}
         self._targets = dict.fromkeys(_spellings(project), str(self.root))
         self._targets |= {each: each for each in self._kept}
+        # The parameters of a Python service are in a variable, as JSON.
+        self._targets = {_in_json(a): _in_json(b) for a, b in self._targets.items()} | self._targets
         paths = "|".join(map(re.escape, sorted(self._targets, key=len, reverse=True)))
-        self._paths = re.compile(rf"(?:{paths})(?![\w.-])")
+        # With a project in /app, neither /srv/app nor redis://app is a path of it.
+        self._paths = re.compile(rf"(?<![\w.-])(?<!:/)(?:{paths})(?![\w.-])")
 
     def make(self) -> None:
         """Copy the project as it is now. Raises OSError."""
+        if self.project == self.project.parent:
+            raise OSError(errno.EINVAL, "it is the whole file system")
         self.root.parent.mkdir(parents=True, exist_ok=True)
         self._copy_folder(str(self.project), str(self.root))
         self._link_rest_of_repository()
@@ -109,6 +116,10 @@ class ProjectCopy:
             for name in set(os.listdir(real.parent)) - {real.name}:
                 (copy.parent / name).symlink_to(real.parent / name)
             real, copy = real.parent, copy.parent
+
+
+def _in_json(text: str) -> str:
+    return json.dumps(text)[1:-1]
 
 
 def _spellings(path: Path) -> tuple[str, str]:

@@ -74,9 +74,7 @@ def time_copy(project: Path, store: Path) -> None:
     copied = time.perf_counter()
     discard(str(store))
     removal = time.perf_counter() - copied
-    print(
-        f"{FILES:,} files of {FILE_SIZE} bytes: copy {copied - began:.1f} s, removal {removal:.1f} s"
-    )
+    print(f"{FILES:,} files: copy {copied - began:.1f} s, removal {removal:.1f} s")
 
 
 if __name__ == "__main__":

@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 from tests.support import sandboxes
 
+from planc.optional.init.recording.recorded_command import RecordedCommand
 from planc_runtime.optional.linux.detection import network_mode
 from support.docker import require_engine
 
@@ -204,3 +205,29 @@ def test_a_copy_gets_the_outputs_of_a_build_and_is_measured(root):
 
     assert "1 passed" in output, output
     assert 'hits="1"' in (root / "reports/p/coverage.xml").read_text().partition('"app.py"')[2]
+
+
+def test_a_recorded_command_without_a_sandbox_runs_in_a_copy(root):
+    before = contents(root)
+    command = RecordedCommand(root, f"sh -ec 'rm -r uploads; echo >{root}/.env; test ! -e uploads'")
+
+    assert command.run({}, lambda: None) == 0
+    assert contents(root) == before
+
+
+def test_only_the_bytecode_of_installed_packages_outlives_the_view(root):
+    (site := root / "lib/site-packages").mkdir(parents=True)
+    (site / "package.py").touch()
+    plan = f"""
+    service job {{
+      setup   "{sys.executable} -m compileall {{project}}"
+      command "sleep 1000"
+    }}
+    scenario "compiles" {{ expect job.n1.running }}
+    """
+
+    output = run(root, None, "userns", plan)
+
+    assert "1 passed" in output, output
+    assert list(site.glob("__pycache__/package.*.pyc"))
+    assert not list(root.glob("__pycache__/app.*.pyc"))

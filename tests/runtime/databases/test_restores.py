@@ -183,7 +183,8 @@ def users_postgres(folder):
     return f"{programs}/postgres -c unix_socket_directories= -c fsync=off", account
 
 
-def test_a_server_on_the_users_data_directory_is_only_read(folder, users_postgres):
+def test_a_server_on_the_users_data_directory_is_only_read(folder, users_postgres, monkeypatch):
+    monkeypatch.setenv("PLANC_NETWORK_MODE", "redirect")
     service = f"""service own {{
       command "{users_postgres[0]} -h {{node.ip}} -D {{node.data}}/pg"
       setup once "ln -s {folder}/pg pg"
@@ -194,7 +195,7 @@ def test_a_server_on_the_users_data_directory_is_only_read(folder, users_postgre
     cluster db {{ nodes 1 of own }}
     """
     steps = [connect(*LOGINS["postgres"]), step("only_reads", f"{folder}/pg may outlast")]
-    check(folder, service + application(), steps)
+    check(folder / "project", service + application(), steps)
 
 
 def test_an_external_server_is_only_read_with_the_plans_client(folder, users_postgres):

@@ -88,7 +88,7 @@ def test_services_with_their_own_data_and_one_log_overlap(starts):
     assert (repeated, "runs alone" in output) == ([], False), output
 
 
-def test_services_with_a_database_in_the_project_overlap_and_each_starts_anew(starts, project):
+def test_services_with_a_database_in_the_project_overlap_and_share_no_row(starts, project):
     output, repeated = starts(project, **dict.fromkeys("abc", VISIT("add", 1)))
     assert (repeated, "runs alone" in output) == ([], False), output
     assert not (project / "app.db").exists()

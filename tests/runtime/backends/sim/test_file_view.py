@@ -9,7 +9,7 @@ import pytest
 CHANGES = {
     "writes": "Path('a').write_text('new'); open('d/b', 'a').write('x'); os.truncate('d/e/c', 1)",
     "removals": "os.unlink('a'); Path('d/b').unlink(); shutil.rmtree('d/e'); os.rmdir('d')",
-    "a folder anew": "shutil.rmtree('d'); os.makedirs('d/x'); Path('d/x/y').touch()",
+    "a folder made again": "shutil.rmtree('d'); os.makedirs('d/x'); Path('d/x/y').touch()",
     "a full folder": "os.unlink('d/b'); os.rmdir('d')",
     "renames": "os.unlink('d/b'); os.rename('d', 'moved'); os.replace('a', 'moved/e/c')",
     "a replaced folder": "os.mkdir('x'); os.rename('x', 'd')",

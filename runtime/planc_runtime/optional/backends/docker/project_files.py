@@ -20,7 +20,8 @@ from planc_runtime.interfaces.node import Launch
 
 class ProjectFiles:
     def __init__(self, settings: Settings) -> None:
-        self._planned = settings.project and CopiedProject(settings.project, settings)
+        project = settings.project
+        self._planned = None if project is None else CopiedProject(project, settings)
         self._lock = asyncio.Lock()
         self._copy: CopiedProject | None = None
 

@@ -30,10 +30,10 @@ class LocalView:
     ) -> None:
         self._rpc, self._pid_of = rpc, pid_of
         self._store = directory.resolve() / SANDBOX_STORE
-        self._places = {"real": str(self._store.parent), "project": os.path.realpath(project)}
+        self._real, self._project = str(self._store.parent), os.path.realpath(project)
         try:
             layers, self._descriptors = rpc.exchange(
-                "create_view", store=str(self._store), **self._places
+                "create_view", store=str(self._store), real=self._real, project=self._project
             )
         except NetnsError:
             discard(str(self._store))
@@ -49,7 +49,9 @@ class LocalView:
         """Return the holder of the sandbox, which the first call starts. Raises CannotRun."""
         if self._holder is None:
             try:
-                reply = self._rpc.request("create_sandbox", withheld=withheld, **self._places)
+                reply = self._rpc.request(
+                    "create_sandbox", real=self._real, project=self._project, withheld=withheld
+                )
             except NetnsError as error:
                 raise CannotRun(f"cannot start the sandbox: {error.strerror}") from None
             self._holder = SandboxHolder(*reply)

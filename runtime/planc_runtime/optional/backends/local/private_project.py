@@ -75,5 +75,7 @@ class PrivateProject:
 
     def close(self) -> None:
         """Discard the changes. Call this after the nodes have ended."""
-        for each in filter(None, (self.view, self._copy)):
-            each.close()
+        if self.view is not None:
+            self.view.close()
+        if self._copy is not None:
+            self._copy.close()

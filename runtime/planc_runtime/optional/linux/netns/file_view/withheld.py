@@ -120,7 +120,7 @@ def compiled_forms(path: str) -> list[str]:
 
 
 def restore_in_copy(copy: ProjectCopy, name: str) -> None:
-    """Apply the stored changes that lie in the project to a copy of it. Raises OSError."""
+    """Apply the stored changes that are in the project to a copy of it. Raises OSError."""
     with WithheldChanges(str(copy.project), name).reading() as changes:
         moved = (Change(copy.relocated(each.path), each.source) for each in changes)
         # A link may lead from the copy to real files.
