@@ -17,6 +17,7 @@ from importlib.machinery import EXTENSION_SUFFIXES
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.backends.sim.file_descriptors import NodeFile
 from planc_runtime.backends.sim.package_sharing_policy import PLANC, is_always_shared
 from planc_runtime.backends.sim.patches import file_writes
 from planc_runtime.backends.sim.real_filesystem import path_of, real, status
@@ -84,6 +85,8 @@ class HostGuard:
             or isinstance(path, int)
             or self._is_own(path)
             or os.fspath(path) == os.devnull
+            # This event has the node's name of the file. The view then opens it, with another.
+            or sys._getframe(2).f_code is NodeFile.__init__.__code__
         )
 
     def _may_make_folder(self, path: Any, mode: int, folder: int) -> bool:
