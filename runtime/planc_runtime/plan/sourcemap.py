@@ -3,8 +3,7 @@
 Every statement has a source mark in the line above it. It quotes the plan's line, which is then
 looked up in the plan (`planc_vocabulary.source_marks`). Without the plan, a statement has its line
 in the module and the quoted text. Temporary modules have numbers instead: `# :27`, or
-`# other.plan:27` for a line of another file. So have modules from earlier releases, after the
-opening or the closing bracket of the statement.
+`# other.plan:27` for a line of another file.
 
 The map is built only when a line must be shown, never when a module is imported. `ast` finds the
 statement around a line, and `tokenize` finds its mark.
@@ -31,9 +30,7 @@ from planc_vocabulary import source_marks
 from planc_vocabulary.module_header import source_in
 from planc_vocabulary.scenario_facts import FACTS_COMMENT
 
-_COMMENT = re.compile(r"#\s*(?P<file>\S.*\.plan)?:(?P<line>\d+)\s*(# fmt: skip\s*)?$")
-_OPENING = (tokenize.LPAR, tokenize.LSQB, tokenize.LBRACE)
-_CLOSING = (tokenize.RPAR, tokenize.RSQB, tokenize.RBRACE)
+_COMMENT = re.compile(r"#\s*(?P<file>\S.*\.plan)?:(?P<line>\d+)$")
 _CONFIGS = ("planc.yaml", "planc.yml")
 _OTHER_ROOT_MARKERS = ("pyproject.toml", ".git")
 
@@ -210,8 +207,7 @@ def module_map(file: str) -> ModuleMap:
     path = source_in(source.partition("\n")[0]) or ""
     above, unresolved = _marks_above(tokens, Path(file), path)
     last_lines = dict(sorted(ranges))
-    comments = dict(_trailing_marks(tokens))
-    comments |= {last_lines[line]: mark for line, mark in above.items() if line in last_lines}
+    comments = {last_lines[line]: mark for line, mark in above.items() if line in last_lines}
     parts = tuple(part for part in ranges if part[1] in comments)
     blocks, loops = _last_lines(nodes, ast.AsyncWith), _last_lines(nodes, ast.AsyncFor)
     functions = tuple(_functions(tree))
@@ -259,25 +255,6 @@ def _read_plan(module: Path, source: str) -> str:
         return Path(path).read_text("utf-8-sig", "replace")
     except OSError:
         return ""
-
-
-def _trailing_marks(tokens: list[tokenize.TokenInfo]) -> Iterator[tuple[int, tuple[str, int]]]:
-    """Yield each mark that follows code, with the last line of the code that it belongs to."""
-    open_brackets: list[tuple[str, int] | None] = []
-    just_opened = False
-    for token in tokens:
-        is_trailing = token.type == tokenize.COMMENT and not _is_comment_line(token)
-        if is_trailing and (match := _COMMENT.match(token.string)):
-            mark = match["file"] or "", int(match["line"])
-            if just_opened:
-                open_brackets[-1] = mark
-            else:
-                yield token.start[0], mark
-        just_opened = token.exact_type in _OPENING
-        if just_opened:
-            open_brackets.append(None)
-        elif token.exact_type in _CLOSING and (pending := open_brackets.pop()):
-            yield token.start[0], pending
 
 
 def _functions(tree: ast.Module) -> Iterator[tuple[int, int]]:

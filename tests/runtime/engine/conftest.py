@@ -15,6 +15,7 @@ from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
 from planc_runtime.plan.sourcemap import module_map
 from planc_runtime.results.summary import ScenarioSummary
+from support.source_marks import with_marks_above
 
 SERVICE = (Path(__file__).parent / "tiny.py").read_text(encoding="utf-8")
 HEAD = """
@@ -101,7 +102,7 @@ class Project:
 
     def module(self, text: str, head: str = HEAD) -> Path:
         path = self.root / "generated" / "demo" / "test_tiny.py"
-        path.write_text(head.lstrip() + textwrap.dedent(text).strip() + "\n")
+        path.write_text(with_marks_above(head.lstrip() + textwrap.dedent(text).strip()))
         return path
 
     def scenario(self, body: str, **fields: Any) -> Path:

@@ -8,8 +8,9 @@ import pytest
 
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.sourcemap import PlanLine, assigned_name, locate, statements_after
+from support.source_marks import with_marks_above
 
-MODULE = '''"""A plan."""
+MODULE = with_marks_above('''"""A plan."""
 
 import planc_runtime.api as planc
 
@@ -50,30 +51,18 @@ async def test_it(s):
 
 async def test_other(s):
     s.mark("other")  # first.plan:12
-'''
+''')
 
 
-def marks_first(source: str) -> str:
-    """Move each mark from a closing bracket to its opening bracket, as the emitter now does."""
-    lines = source.splitlines()
-    for last, line in enumerate(lines):
-        code, _, mark = line.partition("  # ")
-        if mark and code.lstrip().startswith(")"):
-            indent = code.index(")")
-            first = max(n for n in range(last) if lines[n][indent : indent + 1].strip())
-            lines[first], lines[last] = f"{lines[first]}  # {mark}", code
-    return "\n".join(lines) + "\n"
-
-
-@pytest.fixture(params=[MODULE, marks_first(MODULE)], ids=["marks last", "marks first"])
-def module(tmp_path: Path, request: pytest.FixtureRequest) -> str:
+@pytest.fixture
+def module(tmp_path: Path) -> str:
     plans = tmp_path / "plans" / "a"
     (plans / "lib").mkdir(parents=True)
     (plans / "first.plan").write_text("".join(f"  line {n}\n" for n in range(1, 15)))
     (plans / "lib" / "chaos.plan").write_text("one\ntwo\nthree\n")
     path = tmp_path / "generated" / "a" / "test_first.py"
     path.parent.mkdir(parents=True)
-    path.write_text(request.param)
+    path.write_text(MODULE)
     return str(path)
 
 

@@ -87,7 +87,7 @@ def test_the_current_plan_is_refused(tmp_path: Path, sides: list[tuple[str, str]
 
 @pytest.mark.parametrize("name", ["allow weaker in a plan", "hidden field", "hidden measure"])
 def test_a_renaming_or_a_deleted_allowance_passes_the_gate(tmp_path: Path, name: str) -> None:
-    compared(tmp_path, *(PLAN.format(*each) for each in UPGRADES[name]))
+    assert not compared(tmp_path, *(PLAN.format(*each) for each in UPGRADES[name])).broken
 
     assert (
         main(["diff", str(tmp_path / "old"), str(tmp_path / "new"), "--fail-on", "unproven"]) == 0

@@ -17,8 +17,6 @@ from planc.optional.init.learning.file_facts import declared_links, file_facts
 from planc.optional.init.learning.stack_facts import StackFacts
 from planc.optional.init.learning.stack_observer import StackObserver
 from planc.optional.init.load_requests import guessed_requests, recorded_requests
-from planc.optional.init.printing.merging.plan_items import NotMerged
-from planc.optional.init.printing.plan_files import PlanFiles
 from planc.optional.init.printing.stack_plan import StackPlan
 from planc.optional.init.recorded_plan.replayed_recording import ReplayedRecording
 from planc.optional.init.recorded_plan.session import RecordedPlanSession
@@ -225,9 +223,6 @@ def observe_project(
     exchanges = [each for entry in guesses.entries for each in entry.exchanges]
     recording = Recording(exchanges, guesses.notes, is_guessed=True)
     bound = recorded_requests(replayed) if replayed else guessed_requests(recording)
-    with suppress(NotMerged):
-        existing = PlanFiles(sessions.root, project.plan_path).existing()
-        bound.may_sign_up_again = any("auth once call" in text for text in existing.values())
     announce("replaying the writes on a fresh stack, to see where they land")
     facts = _without_tools(sessions, observed, lambda observer: observer.learn(bound, missing))
     assert observed.plan is not None

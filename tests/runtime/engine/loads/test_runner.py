@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-HEAD_END = "\n\n@planc.scenario"
+HEAD_END = "\n\n# tiny.plan:10\n@planc.scenario"
 
 
 def run(project: Any, loads: str, body: str, **options: Any) -> Any:

@@ -30,7 +30,7 @@ shop = planc.mock(
 
 def run(project: Any, body: str) -> Any:
     text = project.scenario(body).read_text()
-    text = text.replace("\n\n@planc.scenario", MOCK, 1).replace(
+    text = text.replace("\n\n# tiny.plan:10\n@planc.scenario", MOCK, 1).replace(
         "clusters=[store]", "clusters=[store], mocks=[shop]"
     )
     path = project.root / "generated" / "demo" / "test_tiny.py"

@@ -433,8 +433,6 @@ class BoundRequests:
     """The steps that need two records of one kind, as a transfer needs two accounts."""
     is_recorded: bool = False
     """Whether its requests are a user's, and not guessed."""
-    may_sign_up_again: bool = False
-    """Whether it updates a plan with a session, which 0.8.0 and earlier opened by a sign-up too."""
 
     @property
     def slots(self) -> list[Slot]:

@@ -85,13 +85,10 @@ class Fitter:
     def _log_in(self) -> None:
         """Open the session as a plan does after a crash, without anything from a sign-up."""
         bound, replayer = self._bound, self._replayer
-        signed_up = replayer.session
-        replayer.session = Visit(had_cookies=signed_up.had_cookies)
+        replayer.session = Visit(had_cookies=replayer.session.had_cookies)
         for index in bound.account:
             if index not in bound.sign_ups and self._enter(bound.steps[index]):
                 bound.sign_ups.add(index)
-        if bound.may_sign_up_again and bound.sign_ups.issuperset(bound.account):
-            replayer.session, bound.sign_ups = signed_up, set()
 
     def _enter(self, step: Step) -> Refusal | None:
         visit, refusal = self._replayer.repeat(step)
