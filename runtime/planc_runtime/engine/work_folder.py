@@ -33,7 +33,7 @@ class WorkFolder:
         """Let planc's records name the output folder, and return whether the summary changed."""
         with writing(self.path):
             files = (each for pattern in _FILES_WITH_PATHS for each in self.path.glob(pattern))
-            changed = [each for each in files if self._rewrite(each)]
+            changed = [each for each in files if each.is_file() and self._rewrite(each)]
         return self.path / SUMMARY in changed
 
     def publish(self) -> None:

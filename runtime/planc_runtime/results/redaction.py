@@ -38,12 +38,14 @@ def _stars(secret: bytes) -> bytes:
     return b"*" * len(secret)
 
 
-def _numbered_stars() -> _Mask:
+def _numbered_stars(content: bytes) -> _Mask:
     """Return a mask that numbers the secrets as it meets them, which tells nothing about them."""
     numbers: dict[bytes, int] = {}
+    # A runner pod masks a history again, with secrets of its own.
+    first = 1 + max(map(int, re.findall(rb"\*(\d{1,9})\*", content)), default=0)
 
     def mask(secret: bytes) -> bytes:
-        return (b"*%d*" % numbers.setdefault(secret, len(numbers) + 1)).ljust(len(secret), b"*")
+        return (b"*%d*" % numbers.setdefault(secret, first + len(numbers))).ljust(len(secret), b"*")
 
     return mask
 
@@ -143,7 +145,7 @@ class Redactor:
         """Redact only strings, because digits or a word of a value can also be JSON syntax."""
         content = path.read_bytes()
         records = content.splitlines() if path.suffix == ".jsonl" else [content]
-        mask = _numbered_stars() if path.name == _HISTORY else _stars
+        mask = _numbered_stars(content) if path.name == _HISTORY else _stars
         lines = [
             json.dumps(self.data(json.loads(each), mask)).encode()
             if self._search.is_in(each)

@@ -42,7 +42,8 @@ def test_a_history_keeps_equal_values_equal_and_different_ones_different(tmp_pat
     rows = [{"args": [each], "value": {each: each}} for each in values]
     (file := tmp_path / "history.jsonl").write_text("".join(f"{json.dumps(e)}\n" for e in rows))
 
-    assert Redactor([first, second, "ab12", "cd34"]).file(file)
+    assert Redactor([first, "ab12"]).file(file)
+    assert Redactor([second, "cd34"]).file(file)
 
     masked = [json.loads(each) for each in file.read_text().splitlines()]
     shown = [each["args"][0] for each in masked]

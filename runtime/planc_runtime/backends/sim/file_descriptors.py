@@ -228,7 +228,7 @@ def _require_same_case(process: Process, path: str) -> None:
         raise_unsupported(
             process,
             f"tell the files `{asked}` and `{name}` apart on a volume that ignores letter case",
-            "write the reports to a case-sensitive volume: --reports DIR",
+            "set PLANC_VOLUMES to a folder on a case-sensitive volume",
         )
 
 

@@ -52,7 +52,7 @@ def _access_options(user: str, data: Path) -> tuple[str, ...]:
     if not _capabilities() & bit:
         raise CannotRun(
             f"user {user!r} cannot enter {closed[-1]}, which contains the data of the nodes",
-            help="write the reports elsewhere: --reports DIR",
+            help="set PLANC_VOLUMES to a folder that this user can enter",
         )
     return (f"--inh-caps=+{name}", f"--ambient-caps=+{name}")
 
