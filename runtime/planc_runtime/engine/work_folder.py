@@ -61,7 +61,7 @@ def work_folder(output: Path, *, is_passable: bool) -> Iterator[WorkFolder]:
         with writing(parent_of_private_folders()):
             top = stack.enter_context(private_folder(output, is_passable=is_passable))
             # These two names mark a scenario's files, and label its coverage.
-            path = top / "scenarios" / output.name
+            path = top / output.parent.name / output.name
             (path / "logs").mkdir(parents=True)
         yield WorkFolder(path, top / "data", output)
 

@@ -39,5 +39,5 @@ def _is_credential(
         return True
     # A value that is known as a secret already would be masked in any place.
     arguments = [*operation.args]
-    arguments[position] = stand_in = f"argument-{position}-of-{client.name}-{operation.f}"
-    return stand_in in clients.credentials(client, operation.f, [arguments])
+    arguments[position] = placeholder = f"argument-{position}-of-{client.name}-{operation.f}"
+    return placeholder in clients.credentials(client, operation.f, [arguments])
