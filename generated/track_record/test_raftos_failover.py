@@ -43,7 +43,7 @@ traffic = planc.workload(
     PLAN,
     "a new leader serves a stale value",
     clusters=[store],
-    seed=5,
+    seed=2,
     simulator=13,
     only_on=["sim"],
 )

@@ -13,10 +13,12 @@ from pathlib import Path
 from planc_runtime.engine.options import Test
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.verdict_rule import JUDGED
 from planc_vocabulary.simulator_versions import CURRENT
 
 SEEDS = 20
 """The number of seeds in all. They miss a bug that one run in five shows about once in 100."""
+_WITHOUT_BUG = (ScenarioVerdict.PASSED, ScenarioVerdict.INCONCLUSIVE, ScenarioVerdict.SKIPPED)
 
 
 def run_with_further_seeds(
@@ -32,6 +34,8 @@ def run_with_further_seeds(
     verdicts, wall = Counter[ScenarioVerdict](), 0.0
     for distance in range(SEEDS - test.repeat):
         summary, folder = run(distance)
+        if not distance and summary.verdict not in JUDGED:
+            return summary, folder  # The scenario cannot run, whatever its seed is.
         verdicts[summary.verdict] += 1
         wall += summary.wall
         if _ends_search(summary):
@@ -47,8 +51,6 @@ def run_with_further_seeds(
             f"planc tried {verdicts.total()} seeds, {summary.seed} to {saved + SEEDS - 1}: "
             f"{', '.join(counts)}; if the bug is fixed, write `simulator {CURRENT}` to run only one"
         )
-    if summary.verdict is ScenarioVerdict.SKIPPED and not distance:
-        return summary, folder
     summary.seed_search = (
         f"seed {saved} is not from simulator {CURRENT} and may not repeat its run; {result}"
     )
@@ -59,10 +61,10 @@ def run_with_further_seeds(
 
 
 def _ends_search(summary: ScenarioSummary) -> bool:
-    """Return whether a run has failed, has shown each of its known bugs, or was not judged."""
+    """Return whether a run has shown each of its known bugs, or something worse."""
     if summary.verdict is ScenarioVerdict.XFAILED:
         return all(summary.shown_bugs.values())
-    return summary.verdict not in (ScenarioVerdict.PASSED, ScenarioVerdict.INCONCLUSIVE)
+    return summary.verdict not in _WITHOUT_BUG
 
 
 def _describe_end(summary: ScenarioSummary, distance: int) -> str:

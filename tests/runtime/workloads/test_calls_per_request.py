@@ -74,7 +74,7 @@ def test_the_calls_for_each_request_are_bounded(
 
 
 def test_the_mix_is_shuffled_as_by_the_standard_library() -> None:
-    """A seed keeps its history only if the order and the number of draws are the same."""
+    """The faster shuffle is unbiased if it makes the same draws."""
     ours, theirs = random.Random(1), random.Random(1)
     for size in range(130):
         batch: list[Any] = list(range(size))
