@@ -48,7 +48,8 @@ class ExcuseRule:
 ABSENT_KEY = ExcuseRule(
     "absent key",
     "A 404 or 410 counts as served if the request names a key, and its operation has also "
-    "succeeded. A load asks for keys that nobody has written yet.",
+    "succeeded. A load asks for keys that nobody has written yet. A key with an acknowledged write "
+    "is absent only if it may have been deleted, or a replica may still be catching up.",
     "`fail on 404` in the client",
     "answer",
     "{count} with {statuses} counted as absent keys",
@@ -75,29 +76,6 @@ SETTLING = ExcuseRule(
     "`after heal`",
     "request",
     "the measure leaves out {count} in the first second after a fault",
-)
-SHORT_OUTAGE = ExcuseRule(
-    "short outage",
-    "An outage of at most 0.5 s is no downtime. A single error would otherwise count as one.",
-    "`expect availability`",
-    "outage",
-    "{count} of at most 0.5 s counted as no downtime ({seconds:.2f} s)",
-)
-CUT_OUTAGE = ExcuseRule(
-    "cut outage",
-    "`recovery` takes an outage to end when a later fault restarts a node, if the system had too "
-    "little time to recover by itself. The faults of a rolling restart follow each other so.",
-    "more time between the faults",
-    "outage",
-    "{outage}",
-)
-UNREAD_COUNTER = ExcuseRule(
-    "unread counter",
-    "planc cannot read what a process has counted between its last scrape and its end, as when it "
-    "exits by itself or stops slowly.",
-    "a shorter `every` in `metrics`",
-    "time",
-    "the counter was not read in the last moments of a process: {count}, for up to {seconds:.1f} s",
 )
 
 # --- flows ---
@@ -157,7 +135,8 @@ CATCH_UP = ExcuseRule(
 AVOIDED_NODE = ExcuseRule(
     "avoided node",
     "A property leaves out the final reads at a node to which its loads would not have sent them, "
-    "as with `route leader`. A follower may be stale by design.",
+    "as with `route leader`. A follower may be stale by design, but a check for lost data leaves "
+    "out only the nodes that the workload's `nodes` omits.",
     "`expect history is replicas-equal`",
     "final read",
     "the check leaves out {count} at nodes that the client avoids",
@@ -193,14 +172,6 @@ SKIPPED_MESSAGE = ExcuseRule(
     "message",
     "subscribers that had no position yet skipped {count} while they reconnected",
 )
-LOST_SUBSCRIBER = ExcuseRule(
-    "lost subscriber",
-    "The check of the recovery leaves out subscribers. Only a property or a measure judges whether "
-    "they reconnect.",
-    "`expect history is at-least-once`",
-    "subscriber",
-    "the check of the recovery leaves out {count} that could not reconnect: {error}",
-)
 SESSION_EXPIRY = ExcuseRule(
     "session expiry",
     "A lock whose lease belongs to a session may pass to another owner without a release, half "
@@ -209,54 +180,21 @@ SESSION_EXPIRY = ExcuseRule(
     "lock",
     "{count} passed to another owner without a release, when the holder's session may have expired",
 )
-UNREAD_BALANCE = ExcuseRule(
-    "unread balance",
-    "`bank-total` leaves out a read that is empty or has a balance that is no number. A replica "
-    "may not have the accounts yet.",
-    "a flow that expects the number of accounts",
-    "read",
-    "the check leaves out {count} without a number for each balance",
-)
-SLOW_READ_BACK = ExcuseRule(
-    "slow read-back",
-    "`appears` and `agrees with` accept a key that planc itself first read after the `within`. It "
-    "reads one key after another.",
-    "one query for all rows",
-    "check",
-    "reading every key took longer than the bound after `within`, so a check may have missed a "
-    "delay that ended before its key was read",
-)
-UNCOMPARED_FIELD = ExcuseRule(
-    "uncompared field",
-    "`agrees with` leaves out a field that only its first call returns, if the second selects its "
-    "fields or no request has supplied it. A link is such a field.",
-    "the calls in the other order",
-    "field",
-    "{count} not compared, because only the first call has them: {names}",
-)
 
 # --- faults and loads ---
 
-UNASKED_MAJORITY = ExcuseRule(
-    "unasked majority",
-    "`majority_serves` accepts a longer outage if no write that was sent late in the bound failed. "
-    "All clients may still be waiting for the node that is away.",
-    "a shorter `timeout` in the client",
-    "outage",
-    "no change was acknowledged for {seconds:.1f} s, but the load was not asking the majority "
-    "({count})",
-)
 SECOND_LOGIN = ExcuseRule(
     "second login",
-    "A client with `auth call` logs in again after 401 or 403, because sessions expire.",
+    "A step or a property judges the answer that a client with `auth call` gets after it has "
+    "logged in again, because sessions expire. Measures count the 401 or 403.",
     "a client without `auth call`",
     "session",
     "the client {client} logged in again after {count} got {answer}; {advice}",
 )
 STRESS_ERRORS = ExcuseRule(
     "stress errors",
-    "A measure does not judge the errors of the stress run, unless only overlapping requests can "
-    "have caused them. A service may turn bursts away.",
+    "A measure judges the load that the plan declares, because a service may turn the bursts of "
+    "the stress run away. Errors that two overlapping requests cause before the first fault count.",
     "a higher `rate`",
     "error",
     "the stress run got {count} without a fault, which no measure judges; mostly {error}",
@@ -318,14 +256,6 @@ BOOKKEEPING = ExcuseRule(
     "a read of that table in the block",
     "trial",
     "{count} ended with a difference only in logs or sessions: {tables}",
-)
-BATCHED_REQUEST = ExcuseRule(
-    "batched request",
-    "Two calls that run at the same time may send one request to a mock instead of two. A "
-    "service may collect its messages in batches.",
-    "`expect no advisory by CALL`",
-    "trial",
-    "one request to {tables} served two calls, in {count} of {calls}",
 )
 PENDING_JOB = ExcuseRule(
     "pending job",

@@ -24,7 +24,6 @@ class Has(Flag):
     FLOW = auto()
     COMMAND = auto()
     FAULT = auto()
-    NO_FAULT = auto()
     RESTART = auto()
     """A fault or an upgrade after which a node starts again."""
     ABSENCE = auto()
@@ -92,7 +91,7 @@ NOT_STUCK = ImpliedCheck(
 NO_RACE_ERRORS = ImpliedCheck(
     "overlaps cause no errors",
     "server errors from two overlapping requests count against the limit on errors",
-    Has.STRESS | Has.ERROR_LIMIT | Has.NO_FAULT,
+    Has.STRESS | Has.ERROR_LIMIT,
     (Kind.RACE_ERRORS,),
     "passes.md#the-stress-run",
 )

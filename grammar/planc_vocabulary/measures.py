@@ -205,7 +205,7 @@ MEASURES: dict[str, MeasureDefinition] = {
         ),
         MeasureDefinition(
             "downtime", "downtime", "duration",
-            "the total length of the outages longer than 0.5 s, for all operations or for one kind",
+            "the total length of the outages, of all operations or of one kind",
             controls=_FAILURE_CONTROLS, examples=("downtime < 3s",),
             better="lower", of_outages=True, function="downtime",
             needs_shared_history=True,

@@ -63,7 +63,7 @@ class Harm(StrEnum):
     ALTERED_WRITE = "altered-write"
     """A write meets a fault and is acknowledged. Nothing is missing, but its outcome differs."""
     LOST_JOB = "lost-job"
-    """A write is acknowledged, and loses a job that the service may drop by design."""
+    """A write is acknowledged, and loses a job that the service may drop or merge by design."""
     STALE_READ = "stale-read"
     """A cached read keeps its old answer after an overlap or an incident."""
 

@@ -18,7 +18,6 @@ from planc_runtime.checkers.realtime_order import precedes
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 from planc_runtime.interfaces.text_conversion import number_text
-from planc_vocabulary.excuses import UNREAD_BALANCE
 from planc_vocabulary.operation_verbs import names_of
 
 Read = tuple[Operation, list[float]]
@@ -61,19 +60,29 @@ def bank_total(history: History, *, options: Mapping[str, Any], budget: Budget) 
         return inconclusive(
             expectation, "no transfer succeeded, so the total could not have changed"
         )
+    if unreadable := _unreadable(history, full_reads):
+        reason = (
+            f"{plural(len(unreadable), 'read')} had no number for each balance, so the total is "
+            f"unknown there: {describe(unreadable[0])}; if that is an error, add `fails when`"
+        )
+        return inconclusive(expectation, reason)
     every = "adds" if len(full_reads) == 1 else "all add"
     reads = f"{plural(len(full_reads), 'read')} of {accounts} accounts"
     measured = f"{reads} {every} up to {number_text(total)}"
-    verdict = passed(expectation, measured, total=total, reads=len(full_reads))
-    return verdict.excused_by(UNREAD_BALANCE.used(_count_unreadable(history, full_reads)))
+    return passed(expectation, measured, total=total, reads=len(full_reads))
 
 
-def _count_unreadable(history: History, full_reads: Sequence[Read]) -> int:
-    """Count the reads of all accounts that lack balances, although an earlier read had them."""
+def _unreadable(history: History, full_reads: Sequence[Read]) -> list[Operation]:
+    """Return the reads of all accounts that lack balances, although an earlier read had them.
+
+    A replica may get the accounts late, so each node that has shown them has its own first read.
+    """
     first, requests = full_reads[0][0], {_request(operation) for operation, _ in full_reads}
-    later = (o for o in history if o.outcome is Outcome.OK and precedes(first, o))
+    of_node = {operation.display_node: operation for operation, _ in reversed(full_reads)}
+    answered = (o for o in history if o.outcome is Outcome.OK)
+    later = (o for o in answered if precedes(of_node.get(o.display_node, first), o))
     unreadable = (o for o in later if _only_reads(o) and not _balances(o))
-    return sum((o.f != "txn" or bool(o.value)) and _request(o) in requests for o in unreadable)
+    return [o for o in unreadable if (o.f != "txn" or o.value) and _request(o) in requests]
 
 
 def _full_reads(history: History) -> tuple[list[Read], int]:

@@ -16,6 +16,7 @@ from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.history import History, Operation, Outcome
 from planc_runtime.history.operation import READS
 from planc_runtime.history.operation_kinds import (
+    AT_FOLLOWER,
     OFF_ROUTE,
     PROBE_KEY,
     PROBE_OF,
@@ -36,8 +37,8 @@ _TAKING = frozenset({"dequeue", "pop"})
 def on_route(prop: str, history: History) -> History:
     """Return a history without the final reads that the plan's client could not have sent.
 
-    A check of the final state keeps those without which it would have no answer for a key, and the
-    repetitions at a node that the client has chosen before.
+    A check of the final state keeps those at followers, those without which it would have no answer
+    for a key, and the repetitions at a node that the client has chosen before.
     """
     if not any(OFF_ROUTE in o.extra for o in history):
         return history
@@ -50,7 +51,9 @@ def on_route(prop: str, history: History) -> History:
         if o.f != "final_read" or OFF_ROUTE not in o.extra:
             return True
         nodes = chosen[canonical(o.key)]
-        return prop in OF_FINAL_STATE and (not nodes or o.display_node in nodes)
+        return prop in OF_FINAL_STATE and (
+            AT_FOLLOWER in o.extra or not nodes or o.display_node in nodes
+        )
 
     return history.where(is_covered)
 

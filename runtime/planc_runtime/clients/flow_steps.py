@@ -13,7 +13,14 @@ from planc_runtime.clients.flow_results import ResultUse
 from planc_runtime.clients.outcome import ACCEPTED, build_reply, class_of_unreadable
 from planc_runtime.clients.spec import Arguments, OperationSpec, Scope
 from planc_runtime.history.http_not_found import CREATING_VERBS
-from planc_runtime.history.operation_kinds import CHECKPOINTS, EXPECT, PASSED, STOPPED_AT, WITNESS
+from planc_runtime.history.operation_kinds import (
+    CHECKPOINTS,
+    EXPECT,
+    PASSED,
+    REJECTED_SESSION,
+    STOPPED_AT,
+    WITNESS,
+)
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import SUCCEEDED, ReplyClass
@@ -136,6 +143,7 @@ class FlowRun:
     position: int = 0
     _node: str | None = None
     _changed: bool = False
+    _needed_login: bool = False
     _unconfirmed: Reply | None = None
     _deadlines: dict[int, float] = field(default_factory=dict)
     _growth: dict[str, GrowthCheck] = field(default_factory=dict)
@@ -165,6 +173,8 @@ class FlowRun:
             previous, self.position = position, result
         else:
             reply = _completed(self.operation, self.names, self._node, self._unconfirmed)
+        if self._needed_login:
+            reply = _with_extra(reply, {REJECTED_SESSION: True})
         if checkpoints is None:
             return reply
         return _with_extra(reply, {PASSED: sorted(passed), CHECKPOINTS: list(saved.items())})
@@ -180,11 +190,13 @@ class FlowRun:
         if step.poll is not None:
             reply, held, effect = yield from _poll(request, step.poll, self.names, self.clock)
             self._changed = self._changed or effect
+            self._needed_login |= REJECTED_SESSION in (reply.extra or ())
             if not held:
                 return _gave_up(operation, step, reply, self._changed)
             self._unconfirmed = None
         else:
             reply = yield request
+            self._needed_login |= REJECTED_SESSION in (reply.extra or ())
             is_error = reply.outcome is not Outcome.OK and reply.reply_class not in _CONTINUES
             if is_error and not step.use.goes_on_after(reply):
                 return _stopped(operation, step, reply, self._changed, first=not self.position)

@@ -1,7 +1,7 @@
 """Transport that logs in over HTTP, for a token or a session cookie.
 
 The client logs in at the target node before its first operation. It logs in again when a node
-rejects the token, for example after a restart or expiry.
+rejects the token, for example after a restart, and just before a stated lifetime is over.
 """
 
 from __future__ import annotations
@@ -13,7 +13,12 @@ from typing import Any
 from planc_runtime.clients.connect import transport_of
 from planc_runtime.clients.errors import NoResponse, NotSent, Rejected
 from planc_runtime.clients.exchange_text import content_of
-from planc_runtime.clients.login_session import Session, stated_lifetime
+from planc_runtime.clients.login_session import (
+    Session,
+    after_new_login,
+    in_session,
+    stated_lifetime,
+)
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.streams import MessageStream
 from planc_runtime.clients.transport import RedirectingTransport
@@ -82,8 +87,14 @@ class TokenAuthTransport:
 
     async def prepare(self, endpoint: Endpoint) -> None:
         """Log in ahead of time, because servers make password checks deliberately slow."""
-        if self._inner is None:
+        if self._needs_login:
+            if self._inner is not None:
+                await self._discard()
             self._use(await self._log_in(endpoint))
+
+    @property
+    def _needs_login(self) -> bool:
+        return self._inner is None or self._session.is_expiring(self._spec, self._login.clock())
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         earlier = None if self._inner else self._login.earlier_session(operation.name)
@@ -108,7 +119,7 @@ class TokenAuthTransport:
         return reply
 
     async def _ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
-        fresh = self._inner is None
+        fresh = self._needs_login
         await self.prepare(endpoint)
         try:
             reply: Reply = await self._inner.ask(endpoint, operation, scope)
@@ -130,13 +141,13 @@ class TokenAuthTransport:
 
     async def _ask_again(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         self._spec.added[Added.RESENT] += 1
-        return await self._ask(endpoint, operation, scope)
+        return after_new_login(self._spec, await self._ask(endpoint, operation, scope))
 
     async def subscribe(
         self, endpoint: Endpoint, operation: OperationSpec, scope: Scope
     ) -> MessageStream:
         """See `StreamingTransport`. After a rejected token, the next attempt logs in again."""
-        fresh = self._inner is None
+        fresh = self._needs_login
         await self.prepare(endpoint)
         try:
             stream: MessageStream = await self._inner.subscribe(endpoint, operation, scope)
@@ -155,7 +166,7 @@ class TokenAuthTransport:
 
     def _use(self, session: Session) -> None:
         self._session = session
-        self._inner = transport_of(replace(self._spec, headers=session.headers, transport=None))
+        self._inner = transport_of(in_session(self._spec, session.headers))
         if isinstance(self._inner, RedirectingTransport):
             self._inner.meet(self._nodes)
 

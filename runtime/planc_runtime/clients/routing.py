@@ -253,7 +253,7 @@ class RoutedConnection:
             answered = Reply(
                 reply.outcome, reply.value, reply.error, node, reply.fields, reply.error_class
             )
-            answered.request = reply.request
+            answered.request, answered.extra = reply.request, reply.extra
             return answered, self._misdirected(reply)
         self.was_driven_away |= endpoint is self._endpoints[self._home]
         if isinstance(self._transport, ShardedTransport):

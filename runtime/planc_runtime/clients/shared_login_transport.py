@@ -16,7 +16,7 @@ from planc_runtime.clients.connect import transport_of
 from planc_runtime.clients.errors import Rejected, Unsendable
 from planc_runtime.clients.http_auth import FORBIDDEN, UNAUTHORIZED
 from planc_runtime.clients.http_parser import HttpResponse
-from planc_runtime.clients.login_session import Session
+from planc_runtime.clients.login_session import Session, after_new_login, in_session
 from planc_runtime.clients.shared_login import SharedLogin, SharedSession
 from planc_runtime.clients.spec import ClientSpec, Endpoint, HttpRequest, OperationSpec, Scope
 from planc_runtime.clients.streams import MessageStream
@@ -82,7 +82,8 @@ class SharedLoginTransport:
     async def prepare(self, endpoint: Endpoint) -> None:
         """Get a session, unless the present one is good or no other is available yet."""
         self._is_asking, login = False, self._login
-        if self._inner is not None:
+        if self._inner is not None and self._session is not None:
+            self._is_stale |= self._session.is_expiring(self._spec, login.clock())
             is_available = login.session is not self._session or login.may_log_in
             if not (self._is_stale and (is_available or self._use.is_step)):
                 return
@@ -102,9 +103,7 @@ class SharedLoginTransport:
             raise Unsendable(f"the login's token is incomplete: {missing.message}") from None
         if self._spec.jar is not None:
             self._spec.jar.start_from(session.cookies)
-        self._inner = transport_of(
-            replace(self._spec, headers=headers, screen=self._screen, transport=None)
-        )
+        self._inner = transport_of(replace(in_session(self._spec, headers), screen=self._screen))
         if isinstance(self._inner, RedirectingTransport):
             self._inner.meet(self._nodes)
         self._is_stale = False
@@ -140,9 +139,10 @@ class SharedLoginTransport:
             await self._renew(endpoint)
         try:
             reply = await self._ask(endpoint, operation, scope)
-        except Rejected:
+        except Rejected as refusal:
             if not self._is_stale or not await self._renew(endpoint):
                 raise
+            status: object = refusal.status
         else:
             # After a 303, only the follow-up was rejected, and the outcome is unknown.
             can_repeat = is_read or reply.outcome is Outcome.FAIL
@@ -150,9 +150,12 @@ class SharedLoginTransport:
                 return reply
             if not await self._renew(endpoint):
                 return reply
+            status = reply.fields.get("status")
         self._spec.added[Added.RESENT] += 1
         # The request may hold a CSRF token of the old session, so it cannot discredit the new one.
-        return await self._ask(endpoint, operation, scope, judges=False)
+        again = await self._ask(endpoint, operation, scope, judges=False)
+        # The same answer in a new session, such as a redirect, was no rejection of the old one.
+        return again if again.fields.get("status") == status else after_new_login(self._spec, again)
 
     async def _renew(self, endpoint: Endpoint) -> bool:
         """Replace the session if that is possible now, and return whether it was."""

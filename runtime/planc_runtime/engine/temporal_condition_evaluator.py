@@ -729,7 +729,6 @@ class InvariantMonitor:
             filter(None, (measured, condition_observation_coverage.describe_visibility(sample)))
         )
         passed = Verdict(Result.PASSED, measured, wanted, (), data if sample else {})
-        passed = passed.excused_by(*(used for each in self.qualified for used in each.excuses))
         return require_seen_roles(
             passed, self.condition, self.roles, self.context, self.observations
         )

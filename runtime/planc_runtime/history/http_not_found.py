@@ -7,7 +7,8 @@ A client with a wrong URL gets the same status every time. The status therefore 
 where an operation of the same kind has also ended ok. With `fail on 404` the client records another
 class, and this module leaves the operation as it is.
 
-Only a request that names something can find it absent. A 404 for a fixed URL is an error.
+Only a request that names something can find it absent. A 404 for a fixed URL is an error, and so is
+one that the engine has marked because the key had been written.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from dataclasses import replace
 from math import inf
 
 from planc_runtime.history.operation import READS, Operation, Outcome
-from planc_runtime.history.operation_kinds import FLOW, FLOW_PROCESS, kind_of
+from planc_runtime.history.operation_kinds import FORGOTTEN, with_flows
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_vocabulary.operation_verbs import PERSISTENT_VERBS, VERBS, canonical_verb
 from planc_vocabulary.phrases import join_words
@@ -53,17 +54,26 @@ def with_absences(operations: list[Operation], *, as_data: bool = False) -> list
         return operations
     working = {_kind(o) for o in operations if o.outcome is Outcome.OK} - CREATING_VERBS
     routes = _Routes([] if as_data else operations)
-    nameless = set[int]() if as_data else nameless_404s(operations)
+    errors = set[int]() if as_data else erroneous_404s(operations)
 
     def is_absent(o: Operation) -> bool:
-        return _kind(o) in working and routes.exist(o) and id(o) not in nameless
+        return _kind(o) in working and routes.exist(o) and id(o) not in errors
 
     return [
         _interpreted(o) if _is_not_found(o, as_data) and is_absent(o) else o for o in operations
     ]
 
 
-def nameless_404s(operations: Sequence[Operation]) -> set[int]:
+def erroneous_404s(operations: Sequence[Operation]) -> set[int]:
+    """Return the `id` of each operation whose 404 cannot mean that a key is absent."""
+    forgotten = {id(o) for o in operations if FORGOTTEN in o.extra}
+    if forgotten:
+        stopped = _last_requests(operations).items()
+        forgotten.update([flow for flow, last in stopped if FORGOTTEN in last.extra])
+    return forgotten | _nameless_404s(operations)
+
+
+def _nameless_404s(operations: Sequence[Operation]) -> set[int]:
     """Return the `id` of each operation that got 404 although it asked for nothing by name.
 
     A request names something by an argument, and a flow by those of its last request. The next
@@ -83,13 +93,7 @@ def nameless_404s(operations: Sequence[Operation]) -> set[int]:
 
 def _last_requests(operations: Sequence[Operation]) -> dict[int, Operation]:
     """Return the last request of each flow, by the flow's `id`."""
-    latest_flows, requests = dict[int, int](), dict[int, Operation]()
-    for each in operations:
-        if kind_of(each) == FLOW:
-            latest_flows[each.process] = id(each)
-        elif flow := latest_flows.get(each.extra.get(FLOW_PROCESS, -1)):
-            requests[flow] = each
-    return requests
+    return {id(flow): request for request, flow in with_flows(operations)}
 
 
 def _empty_until(operations: Sequence[Operation]) -> float:

@@ -5,7 +5,7 @@ An entry's kind is stored in `extra`, so a history without flows and streams has
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from planc_runtime.history.operation import Operation
@@ -35,6 +35,12 @@ REPEATED = "repeated"
 """True for a probe that sends an earlier change again, with the same arguments."""
 OFF_ROUTE = "off_route"
 """True for a probe or a final read at a node to which the plan's client would not have sent it."""
+AT_FOLLOWER = "at_follower"
+"""True for such a final read at a node of the load. That node may lag, but must keep the data."""
+REJECTED_SESSION = "rejected_session"
+"""True for a request that was sent again after a new login, unless the client accepts that."""
+FORGOTTEN = "forgotten"
+"""True for a read that found no key, although a write of that key had been acknowledged."""
 CONNECT, DELIVERY, END = "connect", "delivery", "end"
 STREAM_KINDS = frozenset({CONNECT, DELIVERY, END})
 SUBSCRIBERS = "/subscribers"
@@ -57,6 +63,10 @@ def is_probe(operation: Operation) -> bool:
     return PROBE_OF in operation.extra
 
 
+def needed_login(operation: Operation) -> bool:
+    return REJECTED_SESSION in operation.extra
+
+
 def checked_operations(operations: list[Operation]) -> list[Operation]:
     """Return the operations that checkers examine, or the same list if those are all of them.
 
@@ -67,6 +77,16 @@ def checked_operations(operations: list[Operation]) -> list[Operation]:
         return operations
     checked = [o for o in operations if not o.extra or _is_checked(o)]
     return operations if len(checked) == len(operations) else checked
+
+
+def with_flows(operations: Iterable[Operation]) -> Iterator[tuple[Operation, Operation]]:
+    """Yield each request of a flow with that flow."""
+    latest_flows = dict[int, Operation]()
+    for each in operations:
+        if kind_of(each) == FLOW:
+            latest_flows[each.process] = each
+        elif flow := latest_flows.get(each.extra.get(FLOW_PROCESS, -1)):
+            yield each, flow
 
 
 def whole_flows(operations: list[Operation]) -> list[Operation]:

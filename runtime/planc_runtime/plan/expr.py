@@ -36,7 +36,6 @@ from planc_runtime.plan.scope import (
 from planc_runtime.plan.sourcemap import assigned_name
 from planc_runtime.plan.value_formatting import show
 from planc_runtime.plan.value_range_checks import check_limit
-from planc_vocabulary.excuses import Excused
 from planc_vocabulary.limits import CONSTANT_SIZE, VALUE_SIZE
 from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
 
@@ -220,7 +219,6 @@ class Qualified:
 
     doubt: str = ""
     """Why it supports no pass on this host."""
-    excuses: tuple[Excused, ...] = ()
 
 
 class AsyncExpr(Expr):

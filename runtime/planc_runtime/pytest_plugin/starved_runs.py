@@ -7,7 +7,6 @@ only some runs would get a second chance to hide.
 from __future__ import annotations
 
 from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE, STARVED_SHARE
-from planc_runtime.engine.state.run_notes import SLOW_READING
 from planc_runtime.engine.verdicts.overload_correction import REACHED
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.results.repetition_rule import Doubt, Finished, next_run
@@ -53,10 +52,9 @@ def _is_inexcusable(summary: ScenarioSummary) -> bool:
 def _bears_short_waits(summary: ScenarioSummary) -> bool:
     """A failure always does, because its bug may have thinned the load.
 
-    A pass needs the rate of each load that has one, and checks that kept up with their bounds.
+    A pass needs the rate of each load that has one.
     """
     if summary.verdict is not ScenarioVerdict.PASSED:
         return summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.XFAILED)
     loads = [*summary.workloads, *(summary.other_run.workloads if summary.other_run else ())]
-    is_thin = any(each.reached < REACHED * (each.offered or 0) for each in loads)
-    return not is_thin and not any(SLOW_READING in each.data for each in summary.expectations)
+    return not any(each.reached < REACHED * (each.offered or 0) for each in loads)

@@ -28,7 +28,7 @@ INCREASE = (
     rf" of (?P<target>[\w.]+){_BOUND}"
 )
 SERVING_EXCUSES = ("declined request", "absent key")
-_SHORTEST_DOWNTIME = 0.5
+_LONGEST_WAIT = 0.5
 _PRECISION = 1e-9
 
 
@@ -56,7 +56,8 @@ def is_served(operation, excuses=SERVING_EXCUSES):
         case "rejected" | "redirected":
             return "declined request" in excuses
         case "not_found":
-            return "absent key" in excuses and operation.names_something
+            is_absent = operation.names_something and not operation.is_forgotten
+            return "absent key" in excuses and is_absent
     return operation.reply_class in ("ok", "accepted", "not_modified", "absent")
 
 
@@ -89,10 +90,9 @@ def _starts(passed):
 def _values(measure, operations, excuses, passed):
     served = [each for each in operations if is_served(each, excuses)]
     match measure:
-        case "availability":
-            return (len(served) / len(operations),) * 2
-        case "error rate":
-            return (1 - len(served) / len(operations),) * 2
+        case "availability" | "error rate":
+            share = sum(not each.needed_login for each in served) / len(operations)
+            return (share if measure == "availability" else 1 - share,) * 2
         case "throughput":
             return _rate(len(served), operations, passed)
         case "goodput":
@@ -100,8 +100,7 @@ def _values(measure, operations, excuses, passed):
             failed = sum(each.reply_class == "rejected" for each in served)
             return 0.0, _rate(len(served) - failed, operations, passed)[1]
         case "downtime":
-            lengths = (end - start for start, end in outages(operations, excuses))
-            return sum(each for each in lengths if each > _SHORTEST_DOWNTIME), inf
+            return _downtime(operations, excuses), inf
         case "recovery after each fault":
             lengths = (
                 end - start
@@ -111,6 +110,17 @@ def _values(measure, operations, excuses, passed):
             return max(lengths, default=0.0), inf
     timed = [each for each in operations if is_served(each) or each.reply_class == "timeout"]
     return _latency(measure.split()[0], timed, passed), inf
+
+
+def _downtime(operations, excuses):
+    """Errors at some nodes are a certain outage only if they last, because others may work."""
+    nodes = {each.node for each in operations}
+    operations = [each for each in operations if each.reply_class != "aborted"]
+    total = 0.0
+    for start, end in outages(operations, excuses):
+        failed = {each.node for each in operations if start <= each.invoked <= end}
+        total += end - start if failed == nodes or end - start > _LONGEST_WAIT else 0.0
+    return total
 
 
 def _rate(count, operations, passed):

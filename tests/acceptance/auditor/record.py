@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from dataclasses import dataclass
 from functools import cached_property
 from math import inf
@@ -12,6 +13,7 @@ from .plan_text import PlanText
 
 _SUBSCRIBER_KINDS = {"connect", "delivery", "end"}
 _STORING_VERBS = {"write", "add", "append", "increment", "decrement"}
+_CATCH_UP = 2.0
 _SYNONYMS = {
     "read": "get final_read",
     "write": "put set",
@@ -43,6 +45,9 @@ class Operation:
         is_indirect = self.kind == "flow" or self.verb in ("dequeue", "pop")
         self.names_something = bool(self.arguments) or is_indirect
         """Only such a request can find something absent."""
+        self.needed_login = "rejected_session" in self.extra
+        self.is_forgotten = "forgotten" in self.extra
+        """Whether it found no key, although that had been written."""
         self._roles = roles.split(", ") if "means" in fields else None
 
     def __str__(self):
@@ -91,6 +96,21 @@ def _comparable(value):
     return None if value is None else json.dumps(value, sort_keys=True)
 
 
+def _mark_forgotten_keys(operations, faults):
+    """A single node has no replica to wait for, so a key that nothing deletes must stay."""
+    if any(each.verb not in ("read", "write") for each in operations):
+        return
+    written = {}
+    for each in operations:
+        if each.verb == "write" and each.is_ok and each.written is not None:
+            written.setdefault(each.key, each.completed)
+        elif each.reply_class == "not_found" and each.key in written:
+            since = written[each.key]
+            met = [e for e in faults if since < e.end and e.start <= each.completed]
+            is_restarted = any(e.kind == "crash" and since <= e.start for e in met)
+            each.is_forgotten |= is_restarted or (not met and each.invoked > since + _CATCH_UP)
+
+
 @dataclass(frozen=True)
 class Fault:
     kind: str
@@ -121,7 +141,14 @@ class Record:
         if any(each.verb in _STORING_VERBS and each.key[1] is None for each in operations):
             for each in operations:
                 each.names_something |= each.verb in ("read", "delete")
+        if len(self.summary["nodes"]) == 1 and not self._has_other_steps():
+            _mark_forgotten_keys(operations, self.faults)
         return operations
+
+    def _has_other_steps(self):
+        """Return whether a step may have deleted data without an entry in the history."""
+        texts = (each["text"] for each in self.events_of("step"))
+        return any(re.search(r"\b(call|http|exec|python)\b", each) for each in texts)
 
     @cached_property
     def events(self):

@@ -144,9 +144,8 @@ def operations_recovered(record):
         has_worked = any(each.is_ok and each.completed < first for each in operations)
         last = [each for each in operations if each.invoked > healed][-_LASTING:]
         if has_worked and len(last) == _LASTING and all(e.reply_class in _BROKEN for e in last):
-            excuses = ("lost subscriber",) if last[-1].is_of_subscriber else ()
             text = f"`{name}` never worked again, up to {last[-1]}"
-            yield Contradiction(text, (*excuses, *_RECOVERY_EXEMPTIONS))
+            yield Contradiction(text, _RECOVERY_EXEMPTIONS)
 
 
 RULES = (

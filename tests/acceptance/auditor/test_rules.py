@@ -127,6 +127,22 @@ CASES = {
         | {"result": {"excuses": excused("absent key")}},
         {"history": HALF_ABSENT},
     ),
+    "404 for an acknowledged key": (
+        {"text": "expect error rate == 0%", "result": {"excuses": excused("absent key")}}
+        | {"history": [*TWO_WRITES, *every_second("read", "k", first=4, error="not_found")]}
+        | {"nodes": [{"name": "n1", "service": "app", "log": "node.log"}]},
+        {"history": [*TWO_WRITES, *every_second("read", "other", error="not_found")]},
+    ),
+    "a second login": (
+        {"text": "expect error rate == 0%"}
+        | {"history": every_second("home", extra={"rejected_session": True})},
+        {"history": every_second("home")},
+    ),
+    "a short outage": (
+        {"text": "expect downtime == 0s"}
+        | {"history": [operation("home", at=at, error="error") for at in (1.0, 1.2)]},
+        {"text": "expect downtime < 1s"},
+    ),
     "a part with the load of an earlier part": (
         {"text": "expect availability >= 50%", "result": {"part": "second"}} | SECOND_PART,
         {"result": {}},

@@ -191,8 +191,9 @@ def test_the_tag_gives_up_only_the_action_that_a_fault_interrupts(tmp_path, tags
     assert any("an action was given up" in each for each in summary.remarks) == bool(tags)
 
 
-def test_requests_that_hang_from_before_the_failover_show_no_outage(tmp_path):
+def test_requests_that_hang_from_before_the_failover_leave_the_outage_open(tmp_path):
     load = "clients 3\nthink 100ms\ntimeout 10s"
     settings = f"stress off\n{MAJORITY}"
     summary = summary_of(tmp_path, "healthy", settings=settings, run=LEADER_ALONE, load=load)
-    assert summary.verdict == "passed", summary.because
+    assert summary.verdict == "inconclusive", summary.because
+    assert "a shorter `timeout`" in summary.because

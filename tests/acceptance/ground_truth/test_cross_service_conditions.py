@@ -86,11 +86,11 @@ FIELDS = {
     "all fields": ("healthy", LEDGER, "passed", "on 2 rows"),
     "a lost field": ("loses_field", LEDGER, *NOT_COMPARED),
     "a stored field": ("loses_field", f"call api.pay(5)\n{LEDGER}", *NOT_COMPARED),
-    "a field of the server": ("loses_field", f"call api.remind(1)\n{LEDGER}", "passed", "`amount`"),
+    "a field of the server": ("loses_field", f"call api.remind(1)\n{LEDGER}", *NOT_COMPARED),
     "swapped calls": ("loses_field", AGREES.format("ledger()", "payments()"), "failed", "4 rows"),
     "excluded by name": ("loses_field", AGREES.format("ids()", "ledger()"), "passed", "on 2 rows"),
     "selected by name": (
-        "loses_field", AGREES.format("payments()", "chosen()"), "passed", "`amount`",
+        "loses_field", AGREES.format("payments()", "chosen()"), *NOT_COMPARED,
     ),
     "another field is excluded": (
         "loses_field", AGREES.format("payments()", "trimmed()"), *NOT_COMPARED,

@@ -16,7 +16,7 @@ CLIENT = """place(v) POST "/place" json { value: v }
   hold(k) POST "/hold/{k}"
   free(k) POST "/free/{k}"
   stored(k) GET "/stored/{k}" returns json.value
-  cached(k) GET "/cached/{k}" returns json.value"""
+  cached(k) GET "/cached/{k}" returns without(json.value, "link")"""
 APPEARS = "expect every acknowledged api.place appears exactly once in call api.{} within 3s"
 AGREES = "expect call api.{} agrees with call api.{} within 3s"
 PLACE = "call api.place(1) on n1\n"

@@ -159,7 +159,7 @@ CASES = {
     "refused connections": (
         CRASH + "expect p97 latency < 1s", "home", "", "passed", {"untimed request"}
     ),
-    "a short outage": (CRASH + "expect downtime == 0s", "home", "", "passed", {"short outage"}),
+    "a short outage": (CRASH + "expect downtime == 0s", "home", "", "failed", set()),
     "an outage within the limit": (CRASH + "expect downtime < 2s", "home", "", "passed", set()),
     "errors while clients reconnect": (
         CRASH + "expect error rate outside faults == 0%", "home", "starts_slowly", "passed",

@@ -72,6 +72,7 @@ BY_RESULT = (
 LOOKUP = "call api.item(id) within 5s\n"
 READS = SHOWN % "update" + SHOWN % "remove" + BY_RESULT + GONE + LOOKUP + UPDATED + LOOKUP
 ALL = f"together {{\n{READS}{GONE}{ORDERS}{UPDATED}{ORDERS}}}\n"
+MOST = "let load = call api.load()\nexpect load.most"
 
 CASES = {
     "deletions": ("healthy", RUN + GONE + ORDERS, "passed", r"rows of \d+ ack.* were gone"),
@@ -108,13 +109,19 @@ CASES = {
         "healthy", f"run creations for 3s\n{BY_RESULT}{SHIPPED}", "passed", "skipped 3 operations",
     ),
     "many slow reads": (
-        "healthy", f"{LONG_RUN}{ALL}let load = call api.load()\nexpect load.most <= 12",
-        "passed", "reading every key took longer",
+        "healthy", f"{LONG_RUN}{ALL.replace('5s', '60s')}{MOST} <= 12", "passed", "agreed",
+    ),
+    "more readers for a short bound": (
+        "healthy", f"{LONG_RUN}{ALL}{MOST} <= 40", "passed", "agreed",
     ),
     "an undone update among many": ("undoes", LONG_RUN + UPDATED + LOOKUP, "failed", "missing"),
     "a rate limiter": (
         "limited", f"run creations for 30s\ntogether {{\n{BY_RESULT}"
-        f"{CREATED}exactly once in call api.item(result) within 5s\n}}", "passed", "agreed",
+        f"{CREATED}exactly once in call api.item(result) within 5s\n}}",
+        "inconclusive", "read too slowly",
+    ),
+    "a rate limiter and a long bound": (
+        "limited", f"run creations for 30s\n{BY_RESULT.replace('5s', '60s')}", "passed", "agreed",
     ),
     "occasional errors": (
         "flaky", f"run creations for 60s\ntogether {{\n{BY_RESULT}"

@@ -82,4 +82,6 @@ def test_subscribers_add_no_outage_that_they_did_not_have(tmp_path, behaviour, n
 
     found, reason = verdict_and_reason(tmp_path, template, behaviour)
 
-    assert found == "passed", reason
+    is_lost = behaviour == "never_resumes"
+    assert found == ("inconclusive" if is_lost else "passed"), reason
+    assert reason.startswith("1 subscriber lacked messages") == is_lost, reason

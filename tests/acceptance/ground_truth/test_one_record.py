@@ -148,14 +148,14 @@ def test_the_probes_of_a_recovery_count(tmp_path, check, client):
     [{"client": f"{REGISTER} route leader", "service": ROLES}, {"load": f"{LOAD}\n nodes n1"}],
     ids=["route", "nodes"],
 )
-def test_a_follower_that_the_client_avoids_may_be_stale(tmp_path, check, parts):
+def test_a_follower_that_the_client_avoids_may_be_stale_but_loses_no_data(tmp_path, check, parts):
     differ = "expect history is not replicas-equal"
 
     found = in_both_orders(
         tmp_path, "healthy", "run traffic for 1s", check, differ, nodes=2, **parts
     )
 
-    assert found[0] == "passed"
+    assert found[0] == ("failed" if check == DURABLE and "client" in parts else "passed")
 
 
 def test_a_load_that_only_reads_needs_no_read_of_keys(tmp_path):

@@ -47,7 +47,7 @@ cluster db { nodes 1 of database as d }"""
         ("healthy", "5s", "20s", "passed", False),
         ("never_reconnects", "5s", "20s", "inconclusive", True),
         ("never_reconnects", "5s", "2s", "failed", False),
-        ("never_reconnects", "2s", "20s", "passed", True),
+        ("never_reconnects", "2s", "20s", "inconclusive", True),
     ],
 )
 def test_the_verdict(tmp_path, behaviour, restart, bound, verdict, is_mentioned):

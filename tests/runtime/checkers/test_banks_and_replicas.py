@@ -33,10 +33,13 @@ def test_all_reads_add_up_to_the_same() -> None:
     assert torn.data["operations"] == [0, 1]
 
 
-def test_a_read_without_balances_is_an_excuse_once_the_accounts_exist() -> None:
+def test_a_read_without_balances_is_inconclusive_once_the_accounts_exist() -> None:
     early, late = balances(0), balances(6)
     verdict = run_check("bank-total", early, balances(2, 10, 20), balances(4, 5, 25), late)
-    assert [(each.name, each.count) for each in verdict.excuses] == [("unread balance", 1)]
+    assert verdict.result is Result.INCONCLUSIVE
+    assert verdict.measured.startswith("1 read had no number for each balance")
+    before = run_check("bank-total", early, balances(2, 10, 20), balances(4, 5, 25))
+    assert before.result is Result.PASSED
 
 
 def test_a_total_that_is_given_counts() -> None:

@@ -2,7 +2,6 @@
 
 import pytest
 
-from planc_runtime.engine.state.run_notes import SLOW_READING
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.pytest_plugin.starved_runs import lack_of_cpu
 from planc_runtime.results.summary import (
@@ -53,14 +52,6 @@ def test_a_thin_load_lowers_the_limit_only_for_a_pass(verdict, offered, reached,
     loads = [WorkloadSummary(name="", offered=offered, reached=reached)]
     run = ScenarioSummary(plan="", source="", title="", test="", verdict=verdict, workloads=loads)
     assert bool(lack_of_cpu(run, 0.3)) is (is_thin and verdict == "passed")
-
-
-def test_a_pass_whose_check_fell_behind_has_the_lower_limit():
-    late = ExpectationSummary(line="", text="", result=Result.PASSED, data={SLOW_READING: 14.0})
-    run = ScenarioSummary(plan="", source="", title="", test="", verdict="passed")
-    assert not lack_of_cpu(run, 0.3)
-    run.expectations = [late]
-    assert lack_of_cpu(run, 0.3)
 
 
 @pytest.mark.parametrize("verdict", ["passed", "failed"])

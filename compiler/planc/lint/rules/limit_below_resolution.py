@@ -3,9 +3,8 @@
 Every measure has a measurement error, and a limit below that error tests planc instead of the
 system. On `local` and `docker`, latency is measured in the Python process that generates the load,
 so a limit below one millisecond measures the interpreter and other processes on the host.
-`downtime` counts only outages longer than half a second. `recovery` cannot be shorter than the
-interval between two operations. Nodes are sampled 20 times per second on `sim` and 10 times per
-second elsewhere, so `within 20ms` allows only one sample.
+`recovery` cannot be shorter than the interval between two operations. Nodes are sampled 20 times
+per second on `sim` and 10 times per second elsewhere, so `within 20ms` allows only one sample.
 
 Use a measurable limit, compare with a `baseline`, or add `only on sim`, where time is exact.
 """
@@ -23,7 +22,6 @@ from planc.vocabulary import BACKENDS
 from planc_vocabulary.measures import MEASURES
 
 SMALLEST_LATENCY = 0.001
-SMALLEST_DOWNTIME = 0.5
 PERIODS = {"sim": 0.05}
 PERIOD_ELSEWHERE = 0.1
 """Seconds between two samples of a node."""
@@ -77,11 +75,6 @@ def _unmeasurable_reason(timeline: StaticTimeline, measure: m.Measure, limit: fl
         return (
             f"{limit * 1e6:g} us is below the measurement error on {', '.join(real)}, which is "
             "about a millisecond"
-        )
-    if measure.name == "downtime" and limit < SMALLEST_DOWNTIME:
-        return (
-            f"downtime counts only outages longer than {SMALLEST_DOWNTIME:g} s, so this limit "
-            "allows none"
         )
     rates = [load.rate for load in timeline.loads]
     if measure.name == "recovery" and rates and None not in rates:

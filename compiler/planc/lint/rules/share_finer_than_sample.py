@@ -4,8 +4,6 @@ few operations to measure.
 One of 500 operations is 0.2%. For such a run, `availability >= 99.99%` only means that no operation
 fails, and 500 operations are not evidence of four nines. Send more operations, or state the actual
 requirement: `availability == 100%`.
-
-`availability over time` counts outages longer than half a second, which is 1.7% of a 30-second run.
 """
 
 from __future__ import annotations
@@ -17,9 +15,6 @@ from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.lint.static_values import number
 from planc.lint.timeline import StaticTimeline
-
-_MIN_OUTAGE = 0.5
-"""The shortest outage that counts, in seconds."""
 
 
 @rule(
@@ -41,9 +36,6 @@ _MIN_OUTAGE = 0.5
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
         for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
-            if message := _no_outage_reason(timeline, expectation):
-                help = "run longer, or require 100%"
-                yield Finding(statement.span, message, help=help)
             allowed = _error_budget(expectation)
             count = _operations(timeline, expectation.measure) if allowed else None
             if allowed and count and allowed * count < 1:
@@ -53,22 +45,6 @@ def check(plan: Subject) -> Iterator[Finding]:
                     "failure",
                     help="run longer or faster, or require exactly 100% or 0%",
                 )
-
-
-def _no_outage_reason(timeline: StaticTimeline, expectation: m.ExpectMeasure) -> str:
-    """Return why a share of time allows no outage at all, or "" if it allows one."""
-    limit, name = number(expectation.value), expectation.measure.name
-    if name != "availability over time" or expectation.form not in (">", ">=") or limit is None:
-        return ""
-    lengths = [load.length for load in timeline.loads]
-    if limit >= 1 or not lengths or None in lengths:
-        return ""
-    total = sum(length or 0.0 for length in lengths)
-    if (1 - limit) * total >= _MIN_OUTAGE * (1 - 1e-9):
-        return ""
-    return (
-        f"only outages of {_MIN_OUTAGE:g} s or more count, so in {total:g} s this limit allows none"
-    )
 
 
 def _error_budget(expectation: m.ExpectMeasure) -> float | None:

@@ -102,7 +102,7 @@ class _Checklist:
             | Has.LOAD.given(facts.workloads)
             | Has.FLOW.given(Checked.FLOW in checked)
             | Has.COMMAND.given(Checked.COMMAND in checked)
-            | (Has.FAULT if facts.faults else Has.NO_FAULT)
+            | (Has.FAULT if facts.faults else Has(0))
             | Has.RESTART.given(facts.faults & (HEALED_BY_START | VERSION_CHANGES))
             | Has.ABSENCE.given(left & REMOVING or may_exit)
             | Has.STRESS.given(Run.STRESS in self.runs)

@@ -69,15 +69,11 @@ class Comparison:
         within: float,
         columns: dict[str, None] | None = None,
         is_shared: Callable[[str], bool] = lambda _: False,
-        *,
-        is_queued: bool = False,
     ) -> None:
         """`columns` lets the comparisons of `for each` share the fields of the second call.
 
         `is_shared` says whether the second call returns a field whenever its source has it.
-        `is_queued` is true if the first read has to wait for those of other keys.
         """
-        self._is_queued = is_queued
         self._is_shared = is_shared
         self.state: State = "open"
         self.error = ""
@@ -109,7 +105,7 @@ class Comparison:
         self._counts: list[dict[str, Counter[Hashable]]] = [{}, {}]
         self._changed_at = [0.0, 0.0]
         """The time of the read that first showed the current result of each side."""
-        self.first_read = 0.0
+        self._first_read = 0.0
         self._confirmed = 0
 
     @property
@@ -158,11 +154,10 @@ class Comparison:
         earlier, slack = self._differences, tolerance(self._within)
         matched = self._compare(first, second, ended)
         if self.read_at is None:
-            self.first_read = ended
+            self._first_read = ended
         self._trace(earlier)
         # A read that comes too late cannot show that the two sides agreed in time.
-        limit = max(self._deadline, began + self._within) if self._is_queued else self._deadline
-        self._late |= self.read_at is None and ended > limit + slack
+        self._late |= self.read_at is None and ended > self._deadline + slack
         self._late |= any(
             ended > each.since + self._within + slack
             for key, each in earlier.items()
@@ -215,7 +210,7 @@ class Comparison:
 
     def _is_suspect(self, trace: _Trace) -> bool:
         """Return whether a difference has returned, or has appeared beside a constant source."""
-        is_constant = min(self._changed_at) <= self.first_read
+        is_constant = min(self._changed_at) <= self._first_read
         return trace.has_returned or (trace.follows_agreement and is_constant)
 
     def _compare(

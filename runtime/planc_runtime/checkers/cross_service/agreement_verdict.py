@@ -17,7 +17,6 @@ from planc_runtime.history.verdict import FaultWindow, Result, Verdict
 from planc_runtime.history.witness import Witness
 from planc_runtime.plan.value_diff import hidden_difference
 from planc_runtime.plan.value_formatting import show
-from planc_vocabulary.excuses import UNCOMPARED_FIELD
 from planc_vocabulary.result_kinds import UNREADABLE, ResultKind
 
 _LISTED = 200
@@ -56,7 +55,7 @@ def agreement_verdict(
     """Return the verdict.
 
     `keyed` is true if the statement has `for each`, and `required` has the fields that only the
-    first call returned, although they may be stale there or lost in the second. `skipped` is the
+    first call returned, although the second does not exclude them. `skipped` is the
     number of operations that lack the `result` which the calls use.
     """
     total = plural(len(subjects), "key")
@@ -104,8 +103,7 @@ def agreement_verdict(
     measured += f"; not compared, because only the first call has them: {names}"
     data = {"ignored_fields": ignored}
     if not required:
-        excused = UNCOMPARED_FIELD.used(len(ignored), names=names)
-        return Verdict(Result.PASSED, measured, data=data, excuses=[excused])
+        return Verdict(Result.PASSED, measured, data=data)
     quoted = ", ".join(map(show, sorted(required)))
     measured += (
         "; if they must agree, swap the calls; "

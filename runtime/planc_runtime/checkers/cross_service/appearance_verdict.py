@@ -26,7 +26,6 @@ from planc_runtime.checkers.witnesses import at_edge_of_loss, witness_of
 from planc_runtime.history.operation import Outcome
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
 from planc_runtime.history.witness import Answer, Holding, Replica, Witness
-from planc_vocabulary.excuses import SLOW_READ_BACK
 from planc_vocabulary.result_kinds import DUPLICATED, UNREADABLE, ResultKind
 
 _FIRST = 6
@@ -117,8 +116,7 @@ def appearance_verdict(
         other = plural(len(findings.other_rows), "other row")
         measured += f"; ignored {other}" if findings.unexplained else f", which may explain {other}"
     data = {"acknowledged": findings.required}
-    passed = Verdict(Result.PASSED, measured, data=data)
-    return passed.excused_by(SLOW_READ_BACK.used(int(bool(findings.late))))
+    return Verdict(Result.PASSED, measured, data=data)
 
 
 def _unmatchable(requests: Sequence[Request], rows: Sequence[Any]) -> Verdict:
@@ -307,7 +305,7 @@ def _doubt(
             "identify operations by a parameter with the role `value`, or write `per` instead of "
             "`by` if operations with one id must produce one row",
         ]
-    if findings.late and not rule.is_queued:
+    if findings.late:
         # Each final snapshot reports them again.
         distinct = list({id(each): each for each in findings.late}.values())
         late = plural(len(distinct), "operation")
@@ -315,6 +313,7 @@ def _doubt(
         return [
             f"the query was too slow to show whether {late} {verb} before the deadline",
             *lines(distinct),
+            "raise the bound after `within`, or read all rows with one query",
         ]
     if rule.never:
         return []

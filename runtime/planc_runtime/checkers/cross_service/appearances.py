@@ -66,8 +66,6 @@ class Rule:
     ids_from_results: bool = False
     never: bool = False
     """True if the acknowledged operations are deletions, whose rows must be gone."""
-    is_queued: bool = False
-    """True if a snapshot consists of lookups, each fast enough, that had to wait for each other."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,6 +13,7 @@ from planc_runtime.checkers.measures.registry import MeasureInput, Part, Reading
 from planc_runtime.checkers.measures.sample_filtering_and_reclassification import (
     DOUBTFUL_REFUSALS,
     in_window,
+    with_first_answers,
     without_doubtful_refusals,
 )
 from planc_runtime.checkers.measures.time_slice_metrics import measure_part
@@ -26,6 +27,7 @@ MEASURES = tuple(label for label in MEASURES_BY_LABEL if label != METRIC)
 """The names that `measure` accepts. Metrics have their own entry point, `of_metric`."""
 _NAMES_BY_FORM = {row.form: label for label, row in MEASURES_BY_LABEL.items()}
 _PER_NODE_MEASURE = "share of requests"
+_SHARES_OF_ERRORS = ("availability", "error rate")
 
 
 def measure(
@@ -83,12 +85,13 @@ def counted(name: str, operations: Iterable[Operation], of: str | None) -> list[
     # Staleness selects by itself those that the checkers see.
     counts_all = function or name == "staleness"
     left_out = "" if counts_all else FLOW if name == _PER_NODE_MEASURE else REQUEST
-    return [
+    chosen = [
         o
         for o in operations
         if (o.f != "final_read" or o.workload) and function in (None, o.f)
         if not o.extra or kind_of(o) != left_out
     ]
+    return with_first_answers(chosen) if name in _SHARES_OF_ERRORS else chosen
 
 
 def sampled(

@@ -20,7 +20,6 @@ from planc_runtime.checkers.measures.outage_detection import (
 from planc_runtime.checkers.measures.sample_filtering_and_reclassification import GRACE
 from planc_runtime.checkers.operation_formatting import seconds
 from planc_runtime.history import FaultWindow, Intervals, Operation, Timeline
-from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.unit_formatting import show
 
 
@@ -31,8 +30,6 @@ class HiddenOutage:
     outage: Outage
     cause: FaultWindow
     restart: FaultWindow
-    had_time: bool
-    """Whether the system had the time to recover by itself, so that the run cannot pass."""
 
     def describe(self) -> str:
         subject = f"the outage of {self.outage.kind}" if self.outage.kind else "the outage"
@@ -55,7 +52,7 @@ def hidden_outages(
         found = {each.start: each for each in map(service.outage_at, restarts) if each}
         outages += [(each, service) for each in found.values() if each.length > GRACE]
     clusters = {each: _linked(each.operations, timeline) for each in {e for _, e in outages}}
-    hidden = (_hidden(each, service, clusters[service], timeline) for each, service in outages)
+    hidden = (_hidden(each, clusters[service], timeline) for each, service in outages)
     return list(filter(None, hidden))
 
 
@@ -77,9 +74,7 @@ def _linked(operations: Sequence[Operation], timeline: Timeline) -> frozenset[st
     return timeline.linked_to(each.cluster for each in loads if each)
 
 
-def _hidden(
-    outage: Outage, service: Service, clusters: frozenset[str], timeline: Timeline
-) -> HiddenOutage | None:
+def _hidden(outage: Outage, clusters: frozenset[str], timeline: Timeline) -> HiddenOutage | None:
     begun = [each for each in timeline.faults if each.start < outage.end]
     if outage.is_open or (cause := _cause(outage, begun, clusters, timeline.settle)) is None:
         return None
@@ -100,28 +95,7 @@ def _hidden(
     had = max((end - start for start, end in calm.spans), default=0.0)
     if outage.kind and had < STARTUP and certain.spans[-1][1] < restart.start - timeline.settle:
         return None  # The clients had turned to other nodes or operations.
-    # The heal of another fault may have ended the outage instead.
-    is_alone = not any(_end(restart) < _end(each) <= outage.end for each in related)
-    # A system that needed as long after the restart is only slow.
-    had_time = is_alone and had >= STARTUP and had > _needed(outage, restart, service, timeline)
-    return HiddenOutage(outage, cause, restart, had_time)
-
-
-def _needed(outage: Outage, restart: FaultWindow, service: Service, timeline: Timeline) -> float:
-    """Return how long an outage went on after a restart.
-
-    The start of the new process does not count if the old one had been accepting connections.
-    """
-    resumed = next((start for start, end in timeline.load_spans if end > restart.start), -inf)
-    since = max(_end(restart), resumed)
-    refusals = [
-        o.invoked
-        for o in service.operations
-        if o.reply_class is ReplyClass.CONNECTION_REFUSED and o.invoked < outage.end
-    ]
-    if not any(restart.start - STARTUP < at < restart.start - GRACE for at in refusals):
-        since = max([since, *refusals])
-    return outage.end - since
+    return HiddenOutage(outage, cause, restart)
 
 
 def _cause(

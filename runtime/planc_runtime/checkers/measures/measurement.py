@@ -9,7 +9,6 @@ from typing import Any
 
 from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.interfaces.unit_formatting import show
-from planc_vocabulary.excuses import Excused
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,8 +33,6 @@ class Measurement:
     """The interval of `value`, if it is not exact."""
     note: str = ""
     """A note on the operations that were excluded. Every verdict reports it."""
-    excuse: tuple[Excused, float] | None = None
-    """An excuse that has covered something, and the worst value without it."""
 
     @property
     def interval(self) -> Bounds:

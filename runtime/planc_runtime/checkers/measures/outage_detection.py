@@ -9,10 +9,11 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from dataclasses import dataclass, replace
-from itertools import accumulate, pairwise
+from itertools import accumulate, groupby, pairwise
 from math import inf
+from operator import itemgetter
 
 from planc_runtime.checkers.measures.sample_filtering_and_reclassification import (
     GRACE,
@@ -45,6 +46,12 @@ class Outage:
     """Whether it lasted until the load ended, so that its true end is unknown."""
     kind: str = ""
     """The operation that was not served while others were; empty if nothing was served."""
+    has_errors: bool = False
+    """Whether requests failed in it, and did not only wait."""
+
+    def counts(self, seconds: float) -> bool:
+        """Return whether this much of it is downtime."""
+        return seconds > (0.0 if self.has_errors else GRACE)
 
     @property
     def length(self) -> float:
@@ -64,7 +71,9 @@ class Service:
         self._faults = sorted(fault.start for fault in timeline.faults)
         self._due = [o.intended for o in self.operations]
         self._max_completion = list(accumulate(map(self._done, self.operations), max))
-        self._served = sorted(o.completed for o in operations if o.served and o.completed)
+        answers = [(o.completed, o.display_node) for o in operations if o.served and o.completed]
+        answers.sort(key=itemgetter(0))
+        self._served, self._serving = [at for at, _ in answers], [node for _, node in answers]
         self._stall_threshold = stall_threshold(operations)
 
     def outages(self, start: float, end: float, longer_than: float) -> Iterator[Outage]:
@@ -79,6 +88,22 @@ class Service:
                 outage := self._outage(waiting, since, until, is_last)
             ):
                 yield outage
+
+    def failures(self, start: float, end: float, errors: Container[int]) -> Iterator[Outage]:
+        """Yield the outages in which an operation whose `id` is in `errors` was due in a span.
+
+        The errors of some nodes are no outage if another node serves the next request, because
+        that node may have worked all the time.
+        """
+        due = self.operations[bisect_left(self._due, start) : bisect_right(self._due, end)]
+        failed = (each for each in due if id(each) in errors)
+        for count, group in groupby(failed, lambda o: bisect_right(self._served, o.intended)):
+            nodes = {each.display_node for each in group}
+            # After the last answer, the node that gave it stands for the next one.
+            serving = self._serving[min(count, len(self._serving) - 1)] if self._serving else None
+            if serving is None or not nodes.isdisjoint((serving, None)):
+                since = max(start, self._served[count - 1]) if count else start
+                yield from (replace(e, has_errors=True) for e in self.outages(since, since, 0.0))
 
     def longest_gap(self, start: float, end: float) -> float:
         """Return the longest time between two operations that were served in [start, end]."""

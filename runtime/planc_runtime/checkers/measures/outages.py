@@ -27,10 +27,12 @@ from planc_runtime.checkers.measures.sample_filtering_and_reclassification impor
 from planc_runtime.checkers.measures.stream_outages import stream_outages
 from planc_runtime.checkers.operation_formatting import plural, seconds
 from planc_runtime.history import FaultWindow, History, Intervals, Operation, Timeline, WindowKind
+from planc_runtime.history.operation_kinds import needed_login
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.unit_formatting import show
-from planc_vocabulary.excuses import CUT_OUTAGE, SHORT_OUTAGE
 from planc_vocabulary.result_kinds import PERIOD
 
+_LISTED = 50
 _RUN_LONGER = "let the load run longer after the last fault"
 _TOO_SPARSE = (
     "too few requests were sent to determine when the outage began and ended; raise the rate"
@@ -108,14 +110,9 @@ def recovery(
         found[0].value, "s", len(faults), lines, widest.reason, data, within=bounds
     )
     hidden = [e for e in hidden_outages(overall, kinds, streams, timeline) if e.cause in faults]
-    if (unproven := next((each for each in hidden if each.had_time), None)) and bounds.high < inf:
-        return replace(measured, within=Bounds(bounds.low, inf), reason=unproven.describe())
-    # Faults that follow each other closely, as in a rolling restart, are no mistake of the plan.
-    if not hidden:
-        return measured
-    return replace(
-        measured, excuse=(CUT_OUTAGE.used(len(hidden), outage=hidden[0].describe()), inf)
-    )
+    if hidden and bounds.high < inf:
+        return replace(measured, within=Bounds(bounds.low, inf), reason=hidden[0].describe())
+    return measured
 
 
 def _recovery(
@@ -200,13 +197,19 @@ def downtime(
     timeline: Timeline,
     streams: Sequence[Outage] = (),
 ) -> Measurement:
-    """Measure the total length of the outages longer than GRACE, inside the given spans."""
+    """Measure the total length of the outages inside the given spans.
+
+    An outage in which a request failed counts however short it is. One in which requests only
+    waited counts if it is longer than GRACE, because every request waits for a moment.
+    """
     overall, kinds = services(operations, timeline)
+    errors = {id(o) for o in operations if _is_error(o, spans, timeline)}
     observed: list[Outage] = []
     possible: list[Outage] = []
     for service in (overall, *kinds):
         for start, end in spans.spans:
-            for outage in service.outages(start, end, GRACE):
+            found = (*service.outages(start, end, GRACE), *service.failures(start, end, errors))
+            for outage in {each.start: each for each in found}.values():
                 inside = _clipped(outage, end)
                 # An outage that outlasted the load may count in full.
                 possible.append(inside if end < timeline.end else outage)
@@ -216,41 +219,40 @@ def downtime(
         for outage in _from(start, end, streams):
             observed.append(inside := _clipped(outage, end))
             possible.append(inside if end < timeline.end else outage)
-    total = _total((outage.start, outage.end) for outage in observed)
-    low = _total(span for outage in observed for span in outage.certain)
-    high = _total((outage.start, outage.end) for outage in possible)
+    observed = [each for each in observed if each.counts(each.length)]
+    total = _total((each.start, each.end) for each in observed)
+    low = _total((a, b) for each in observed for a, b in each.certain if each.counts(b - a))
+    high = _total((each.start, each.end) for each in possible if each.counts(each.length))
     ongoing = next((outage for outage in possible if outage.is_open), None)
     lines = [
         f"{f'no {o.kind}' if o.kind else 'nothing'} was served"
         f" from {seconds(o.start)} to {seconds(o.end)} s"
-        for o in sorted(observed, key=lambda outage: -outage.length)
-        if o.length > GRACE
+        for o in sorted(observed, key=lambda outage: -outage.length)[:_LISTED]
     ]
-    quiet = f"no gap above {show(GRACE, 's')} over {plural(len(operations), 'operation')}"
+    quiet = f"no outage in {plural(len(operations), 'operation')}"
     longest = max(observed, key=lambda outage: outage.length, default=None)
     data = {PERIOD: [longest.start, longest.end]} if longest else {}
-    found = Measurement(total, "s", len(operations), lines or [quiet], data=data)
-    if short := _short_outages(overall, spans):
-        length = sum(outage.length for outage in short)
-        found = replace(
-            found, excuse=(SHORT_OUTAGE.used(len(short), seconds=length), high + length)
-        )
+    measured = Measurement(total, "s", len(operations), lines or [quiet], data=data)
     if ongoing is not None:
-        return found.widened(Bounds(low, inf), _not_recovered(ongoing))
-    outlasted = any(outage.end > timeline.end and outage.length > GRACE for outage in possible)
+        return measured.widened(Bounds(low, inf), _not_recovered(ongoing))
+    outlasted = any(each.end > timeline.end and each.counts(each.length) for each in possible)
     reason = f"an outage outlasted the load; {_RUN_LONGER}" if outlasted else _TOO_SPARSE
-    return found.widened(Bounds(low, high), reason)
+    return measured.widened(Bounds(low, high), reason)
 
 
-def _short_outages(service: Service, spans: Intervals) -> list[Outage]:
-    """Return the outages of at most GRACE in which a request was not served."""
-    outages, end = list[Outage](), -inf
-    for each in service.operations:
-        is_new = not each.served and each.intended > end and spans.contains(each.intended)
-        if is_new and (outage := service.outage_at(each.intended)):
-            outages.append(outage)
-            end = outage.end
-    return [outage for outage in outages if outage.length <= GRACE]
+def _is_error(operation: Operation, spans: Intervals, timeline: Timeline) -> bool:
+    """Return whether an operation shows that the service was down inside the spans.
+
+    A working database aborts transactions, and a fault just after a window may break a request
+    that was sent inside it.
+    """
+    sent, ended = operation.intended, operation.completed
+    if ended is None or operation.reply_class is ReplyClass.ABORTED:
+        return False
+    if operation.served and not needed_login(operation):
+        return False
+    is_overtaken = any(sent < each.start <= ended for each in timeline.faults)
+    return not is_overtaken or spans.covers(operation)
 
 
 def _clipped(outage: Outage, end: float) -> Outage:
@@ -260,7 +262,7 @@ def _clipped(outage: Outage, end: float) -> Outage:
 
 
 def _total(spans: Iterable[Span]) -> float:
-    return Intervals.union((a, b) for a, b in spans if b - a > GRACE).duration
+    return Intervals.union(spans).duration
 
 
 def availability_over_time(
@@ -285,5 +287,4 @@ def availability_over_time(
         unit="ratio",
         data={**down.data, "downtime": down.value, "seconds": spans.duration},
         within=Bounds(least, most),
-        excuse=down.excuse and (down.excuse[0], max(0.0, 1 - down.excuse[1] / spans.duration)),
     )

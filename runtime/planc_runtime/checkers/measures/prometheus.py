@@ -27,7 +27,6 @@ from planc_runtime.checkers.measures.measurement import Measurement, no_measurem
 from planc_runtime.checkers.operation_formatting import plural, seconds
 from planc_runtime.history import Intervals
 from planc_runtime.interfaces.unit_formatting import show
-from planc_vocabulary.excuses import UNREAD_COUNTER
 
 _OF_COUNTERS = ("increase", "rate")
 STATS = (*_OF_COUNTERS, "max", "min", "mean")
@@ -36,6 +35,10 @@ _MAX_POINTS = 500
 _MAX_STEPS = 3
 _JUST_READ = 0.1
 """The seconds before the end of a process within which a scrape counts as its last word."""
+_UNREAD = (
+    "the counter of {} was not read in the last {:.1f} s of its process; measure each side of that "
+    "exit between two marks, or give `metrics` an `every` of 50ms"
+)
 _MAY_BE_RESET = (
     "the counter was no lower after a restart, so it was either restored or reset; measure each "
     "side of the restart between two marks"
@@ -57,7 +60,7 @@ class ScrapedMetric:
     restarted: frozenset[int] = frozenset()
     """The indices of the first scrapes after a restart of the node."""
     endings: Sequence[tuple[float, float]] = ()
-    """For each process that has ended, its last scrape and the time at which it was found gone."""
+    """For each process that ran on after its last scrape, the time of that and of its end."""
 
     @cached_property
     def rises(self) -> list[float]:
@@ -166,17 +169,18 @@ def _across_restarts(
     measured: Measurement, stat: str, nodes: Mapping[str, ScrapedMetric], spans: Intervals
 ) -> Measurement:
     """Add to the measurement of a counter what its restarts leave unknown."""
-    bounds, unread = {}, list[float]()
+    bounds, reason = {}, ""
     for node, value in measured.each.items():
         scraped = nodes[node]
         steps = (at for start, end in spans.spans for at, _ in scraped.steps(start, end))
-        if carried := sum(map(scraped.carried_over, steps)):
+        gaps = (gone - read for read, gone in scraped.endings if spans.touches(read, gone))
+        if (unread := max(gaps, default=0.0)) > _JUST_READ:
+            bounds[node], reason = (value, math.inf), _UNREAD.format(node, unread)
+        elif carried := sum(map(scraped.carried_over, steps)):
             seconds_measured = spans.duration if stat == "rate" and spans.duration else 1.0
             bounds[node] = value, value + carried / seconds_measured
-        gaps = (gone - read for read, gone in scraped.endings if spans.touches(read, gone))
-        unread += (each for each in gaps if each > _JUST_READ)
-    excuse = (UNREAD_COUNTER.used(len(unread), seconds=max(unread)), math.inf) if unread else None
-    return replace(measured, bounds=bounds, reason=_MAY_BE_RESET if bounds else "", excuse=excuse)
+            reason = reason or _MAY_BE_RESET
+    return replace(measured, bounds=bounds, reason=reason)
 
 
 def _value(stat: str, scraped: ScrapedMetric, spans: Intervals) -> float | None:

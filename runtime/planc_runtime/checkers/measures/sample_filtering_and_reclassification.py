@@ -11,17 +11,19 @@ from statistics import median
 
 from planc_runtime.history import History, Intervals, Operation, Outcome, Timeline, Window
 from planc_runtime.history.http_not_found import is_assumed_absent
+from planc_runtime.history.operation_kinds import needed_login
 from planc_runtime.interfaces.reply_class import DECLINED, ReplyClass
 from planc_vocabulary.operation_verbs import canonical_verb
 
 GRACE = 0.5
-"""Seconds without service that do not yet count as downtime."""
+"""Seconds for which requests may wait, without any answer, before that is an outage."""
 REFUSED = "refused, and no later request succeeded"
 DOUBTFUL_REFUSALS = (
     "requests were refused and no later one of their kind ended ok, so the refusals may be errors;"
     " check `fails when`, and send requests that the service accepts. Declare an expected 404 with"
     " `absent on`, and an expected redirect with `ok on`"
 )
+_REJECTED_SESSION = "session rejected, and served only after a new login; `ok on 401` accepts that"
 LATE = "not answered inside the window"
 _UNCONDITIONAL = frozenset({"read", "write", "add", "append", "increment", "enqueue", "push"})
 """Verbs that have no precondition. A healthy service may refuse every cas, but not every write."""
@@ -41,6 +43,21 @@ def stall_threshold(operations: Iterable[Operation]) -> float:
     """Return the wait after which one of these operations counts as stalled, in seconds."""
     latencies = [o.completed - o.intended for o in operations if o.completed and o.served]
     return GRACE + (2 * median(latencies) if latencies else 0.0)
+
+
+def with_first_answers(operations: list[Operation]) -> list[Operation]:
+    """Return the operations with an error in place of each answer that needed a new login.
+
+    The history has the second answer, because that says what became of the data.
+    """
+    return [
+        replace(
+            o, outcome=Outcome.FAIL, error=_REJECTED_SESSION, error_class=ReplyClass.ERROR, own=None
+        )
+        if o.extra and needed_login(o) and o.served
+        else o
+        for o in operations
+    ]
 
 
 def without_doubtful_refusals(

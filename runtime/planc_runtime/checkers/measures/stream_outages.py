@@ -29,7 +29,7 @@ def stream_outages(inputs: MeasureInput) -> list[Outage]:
         if inputs.of in (None, _kind(each))
         if not timeline.workloads or each.workload in timeline.workloads
         for outage in (*_refusals(each), *_final_silence(each, first_fault))
-        if outage.length > GRACE and worked[outage.kind] < outage.start
+        if outage.length > 0 and worked[outage.kind] < outage.start
     ]
 
 
@@ -55,7 +55,7 @@ def _final_silence(subscription: Subscription, first_fault: float) -> Iterator[O
 
 
 def _outage(subscription: Subscription, start: float, end: float, is_open: bool) -> Outage:
-    return Outage(start, end, start, [(start, end)], is_open, _kind(subscription))
+    return Outage(start, end, start, [(start, end)], is_open, _kind(subscription), has_errors=True)
 
 
 def _kind(subscription: Subscription) -> str:

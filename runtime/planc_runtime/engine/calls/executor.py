@@ -347,6 +347,7 @@ class CallExecutor:
         began = self.context.now()
         if request.method not in ("GET", "HEAD"):
             self.client_factory.second_logins.record_change()
+            self.oplog.other_changes.append(began)
         certificates = self.certificates
         tls = certificates.anonymous() if certificates.wanted() else None
         request_line = f"{request.method} {request.path}"
@@ -426,6 +427,7 @@ class CallExecutor:
             running = self.commands.run_on_node(node, argv)
         began = self.now()
         result = await running
+        self.oplog.other_changes.append(self.now())
         latency = self.now() - began
         quote = partial(
             step_exchange, Command(argv), "" if on is None else node.display_name, result
@@ -436,7 +438,9 @@ class CallExecutor:
         return result, latency, quote
 
     async def python(self, reference: str, args: Sequence[Any]) -> Any:
-        return await self.as_tester(self.user_code.call(reference, await self._values(args)))
+        result = await self.as_tester(self.user_code.call(reference, await self._values(args)))
+        self.oplog.other_changes.append(self.now())
+        return result
 
     async def play(self, schedule: Schedule, client: Client, level: Any, showing: Any) -> Verdict:
         """Play a schedule on the first node that has the client's port and is not a standby."""

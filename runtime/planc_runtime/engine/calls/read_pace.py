@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator
-from contextlib import AbstractAsyncContextManager
+from contextlib import AbstractAsyncContextManager, suppress
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 from planc_runtime.engine.calls.source_reader import SourceReader, is_throttled
 from planc_runtime.engine.task_groups import run_concurrently
@@ -31,6 +31,17 @@ _FIRST_PAUSES = (1 / 8, 1 / 4, 1 / 2)
 _FIRST_BACKOFF, _LONGEST_BACKOFF = 0.1, 2.0
 _PATIENCE = 65.0
 """Seconds for which a limiter may refuse every read. Most count the requests of a minute."""
+_TRIAL_SHARE = 0.125
+"""The share of a bound after which the first reads show whether all keys can be read in time."""
+_MARGIN = 1.25
+_REINFORCEMENTS = 28
+
+
+class Backlog(NamedTuple):
+    """Keys that have not been read yet."""
+
+    keys: int
+    deadline: float
 
 
 def pauses_for(within: float) -> Iterator[float]:
@@ -51,6 +62,10 @@ class ReadPace:
     is_sparing: bool = False
     """True after an aimed load, which shows the records that deserve the reads."""
     _slots: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(CONCURRENCY))
+    _spare_slots: asyncio.Semaphore = field(
+        default_factory=lambda: asyncio.Semaphore(_REINFORCEMENTS)
+    )
+    _was_throttled: bool = False
     _nodes: dict[str, ReadPace] = field(default_factory=dict)
     _waits: bool = field(init=False, default=True)
     """False once a limiter has outlasted the patience."""
@@ -73,17 +88,38 @@ class ReadPace:
         keys: Iterator[T],
         read: Callable[[T], Awaitable[None]],
         concurrency: int = CONCURRENCY,
+        backlog: Backlog | None = None,
     ) -> None:
-        """Read keys concurrently. Each is drawn only when its read can start."""
+        """Read keys concurrently. Each is drawn only when its read can start.
 
-        async def work() -> None:
+        A key that is first read after its deadline shows nothing, so more readers join if those of
+        a `backlog` are too slow.
+        """
+        drained, done = asyncio.Event(), 0
+
+        async def work(slot: AbstractAsyncContextManager[object]) -> None:
+            nonlocal done
             while True:
-                async with self.slot():
+                async with slot:
                     if (key := next(keys, None)) is None:
+                        drained.set()
                         return
                     await read(key)
+                    done += 1
 
-        await run_concurrently(work() for _ in range(concurrency))
+        async def reinforce(backlog: Backlog) -> None:
+            with suppress(TimeoutError):
+                async with asyncio.timeout((backlog.deadline - self.now()) * _TRIAL_SHARE):
+                    await drained.wait()
+            is_behind = done < _MARGIN * _TRIAL_SHARE * backlog.keys
+            if is_behind and not (drained.is_set() or self._was_throttled):
+                await run_concurrently(work(self._spare_slots) for _ in range(_REINFORCEMENTS))
+
+        workers = [work(self.slot()) for _ in range(concurrency)]
+        # Fewer readers than usual mean that each further one would cost a login.
+        if backlog is not None and concurrency == CONCURRENCY and backlog.keys > CONCURRENCY:
+            workers.append(reinforce(backlog))
+        await run_concurrently(workers)
 
     async def read(self, reader: SourceReader, *steps: Step) -> tuple[float, list[Results]]:
         """Make calls in turn until no limiter refuses one. Return their start and their results."""
@@ -93,6 +129,6 @@ class ReadPace:
             results = [await reader.read(each) for each in steps]
             if not (self._waits and any(map(is_throttled, results))):
                 return began, results
-            self._waits = self.now() < end
+            self._waits, self._was_throttled = self.now() < end, True
             await asyncio.sleep(backoff)
             backoff = min(2 * backoff, _LONGEST_BACKOFF)

@@ -34,6 +34,10 @@ class Route:
         is_replica = endpoint.is_replica is not None and endpoint.is_replica()
         return is_replica or not may_choose_node(self.client)
 
+    def shares_data(self, node: str | None) -> bool:
+        """Return whether a node must get the client's data. A visitor's session may be on one."""
+        return not (self.omits(node) or (self.client.cookies and self.client.token is None))
+
     def omits(self, node: str | None) -> bool:
         """Return whether no load could have sent such a request to the node that has answered."""
         return self.is_unused or (bool(node and self.nodes) and node not in self.nodes)

@@ -22,7 +22,7 @@ from planc_vocabulary.result_kinds import ResultKind
 
 CONVERGENCE = 10.0
 """Seconds that replicas get to agree, and a queue to deliver."""
-_SINGLE_NODE = 2.0
+SINGLE_NODE = 2.0
 """The convergence time in seconds for a single node, which has no replication lag but may still be
 loading its data.
 """
@@ -148,7 +148,7 @@ class Convergence:
         began, relapses, rounds = now(), 0, 0
         turns = max(_GOOD_READS, nodes)
         waited = sum(self._waits)
-        seconds = max(0.0, (CONVERGENCE if nodes > 1 else _SINGLE_NODE) - waited)
+        seconds = max(0.0, (CONVERGENCE if nodes > 1 else SINGLE_NODE) - waited)
         async for delay in retries(self.topology, self.extender, seconds):
             rounds += 1
             if not await repeat():

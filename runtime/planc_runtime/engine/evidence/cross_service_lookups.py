@@ -11,7 +11,7 @@ from collections.abc import Collection, Hashable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from planc_runtime.engine.calls.read_pace import CONCURRENCY, ReadPace, Results
+from planc_runtime.engine.calls.read_pace import CONCURRENCY, Backlog, ReadPace, Results
 from planc_runtime.engine.calls.source_reader import SourceReader, errors_in
 from planc_runtime.plan.actions import Step
 
@@ -31,10 +31,6 @@ class Lookups:
     reader: SourceReader
     pace: ReadPace
     deadline: float
-    slowest: float = 0.0
-    """The duration of the longest read."""
-    covered_at: float = 0.0
-    """The time by which each lookup had been answered once."""
     is_covered: bool = True
     """False while a lookup has not been answered."""
     has_failed: bool = False
@@ -56,36 +52,37 @@ class Lookups:
         is_due: bool,
         watches: bool,
     ) -> list[Read]:
-        """Make a pass, which an error ends, and return the latest read of each lookup.
+        """Make a pass, and return the latest read of each lookup.
 
+        An error ends it, but before the deadline only several in a row do.
         `awaited` has the lookups whose answer must still change. With `watches`, a few others are
         read again too.
         """
-        self.has_failed = False
+        self.has_failed, streak = False, 0
 
         def turns() -> Iterator[Hashable]:
             for key in self._order(steps, awaited, is_due=is_due, watches=watches):
                 if not is_due and self.pace.now() >= self.deadline:
                     return
-                is_last = self.has_failed
+                is_last = self.has_failed if is_due else streak >= CONCURRENCY
                 yield key
                 if is_last:
                     return
 
         async def look_up(key: Hashable) -> None:
+            nonlocal streak
             began, (results,) = await self.pace.read(self.reader, steps[key])
-            is_answered, ended = not errors_in(results), self.pace.now()
+            is_answered = not errors_in(results)
             self._latest[key] = Read(steps[key], results, began, is_due and is_answered)
+            streak = 0 if is_answered else streak + 1
             if not is_answered:
                 self.has_failed = True
                 self._failures[key] += is_due
                 return
-            self.slowest = max(self.slowest, ended - began)
-            if key not in self._answered:
-                self._answered.add(key)
-                self.covered_at = ended
+            self._answered.add(key)
 
-        await self.pace.for_each(turns(), look_up, self._concurrency(steps))
+        backlog = None if self._answered or is_due else Backlog(len(steps), self.deadline)
+        await self.pace.for_each(turns(), look_up, self._concurrency(steps), backlog)
         self.is_covered = self._answered.issuperset(steps)
         return list(self._latest.values())
 

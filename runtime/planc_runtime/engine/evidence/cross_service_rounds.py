@@ -13,7 +13,7 @@ from itertools import count
 from typing import NamedTuple
 
 from planc_runtime.checkers.cross_service.agreement import Comparison
-from planc_runtime.engine.calls.read_pace import CONCURRENCY, ReadPace
+from planc_runtime.engine.calls.read_pace import CONCURRENCY, Backlog, ReadPace
 from planc_runtime.engine.calls.source_reader import SourceReader, errors_in, values_in
 from planc_runtime.plan.actions import Step
 
@@ -42,13 +42,16 @@ class Rounds:
 
     async def read(self, pairs: Sequence[Pair]) -> None:
         """Read each pair of calls at least once."""
+        deadline = self.since + self.within
+        is_first = self.pace.now() < deadline and all(e.comparison.read_at is None for e in pairs)
+        backlog = Backlog(len(pairs), deadline) if is_first else None
         if not self.is_keyed:
             for each in pairs:
                 await self._compare(each)
         else:
             self._differing.clear()
             in_order = sorted(pairs, key=lambda each: not each.comparison.differences)
-            await self.pace.for_each(self._turns(in_order), self._compare)
+            await self.pace.for_each(self._turns(in_order), self._compare, backlog=backlog)
 
     def _turns(self, pairs: Sequence[Pair]) -> Iterator[Pair]:
         for place, each in enumerate(pairs):

@@ -23,7 +23,13 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.stopwatch import spends
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation as Recorded
-from planc_runtime.history.operation_kinds import OFF_ROUTE, PROBE_KEY, is_probe, verb_of
+from planc_runtime.history.operation_kinds import (
+    AT_FOLLOWER,
+    OFF_ROUTE,
+    PROBE_KEY,
+    is_probe,
+    verb_of,
+)
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -277,6 +283,8 @@ class KeyReader:
             operation.node = operation.node or node
             if is_avoided or self.route.omits(operation.node):
                 operation.extra[OFF_ROUTE] = True
+            if is_avoided and self.route.shares_data(operation.node):
+                operation.extra[AT_FOLLOWER] = True
             is_over = self.world.now() >= deadline or self._why_in_vain
             if absent or operation.outcome is Outcome.OK or is_over:
                 return operation

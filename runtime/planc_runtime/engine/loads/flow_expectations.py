@@ -15,7 +15,7 @@ from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.engine.clients.flow_remainder import can_be_examined
 from planc_runtime.engine.state.fault_periods import Period, fault_periods, overlaps_any
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.history.http_not_found import nameless_404s
+from planc_runtime.history.http_not_found import erroneous_404s
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import (
     EXPECT,
@@ -113,8 +113,8 @@ def flow_verdict(
     reached = [o for o in flows if _has_passed(o, before)]
     stopped = [o for o in flows if not _has_passed(o, before)]
     lost = [o for o in stopped if o.reply_class not in _JUDGED_ELSEWHERE]
-    nameless = nameless_404s(operations)
-    errors = [o for o in lost if o.reply_class not in _DECLINED or id(o) in nameless]
+    undeclined = erroneous_404s(operations)
+    errors = [o for o in lost if o.reply_class not in _DECLINED or id(o) in undeclined]
     unexplained = _unexplained(errors, reached, faults)
     data = {"reached": len(reached), "stopped": len(stopped), "unexplained": len(unexplained)}
     if unjudged := beyond_limits(unexplained, len(reached), is_limited):

@@ -35,10 +35,12 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Subscribers, Workload
 from planc_runtime.plan.value_range_checks import check_limit
-from planc_runtime.results.summary import ScenarioSummary
+from planc_runtime.results.summary import Reason, ScenarioSummary
 from planc_vocabulary import limits
-from planc_vocabulary.excuses import LOST_SUBSCRIBER, SKIPPED_MESSAGE
+from planc_vocabulary.excuses import SKIPPED_MESSAGE
 from planc_vocabulary.operation_semantics import Meaning
+from planc_vocabulary.phrases import plural
+from planc_vocabulary.result_kinds import ResultKind
 
 PATIENCE = 10.0
 """Seconds without a delivery after which a connected subscriber's missing messages are lost."""
@@ -162,7 +164,7 @@ class SubscriptionRunner:
                     yield
                 await self._drain(members)
                 found = self._subscriptions()
-                self._record_excuses(members, found)
+                self._record_gaps(members, found)
                 for member, task in zip(members, tasks, strict=True):
                     self._end(member, found[member.journal.process])
                     task.cancel()
@@ -256,7 +258,7 @@ class SubscriptionRunner:
         else:
             member.journal.record(END, None, None, member.doubt)
 
-    def _record_excuses(self, members: Sequence[_Member], found: dict[int, Subscription]) -> None:
+    def _record_gaps(self, members: Sequence[_Member], found: dict[int, Subscription]) -> None:
         skipped, errors = 0, []
         for member in members:
             subscription = found[member.journal.process]
@@ -267,7 +269,11 @@ class SubscriptionRunner:
         if skipped:
             self.summary.add_excuse(SKIPPED_MESSAGE.used(skipped))
         if errors:
-            self.summary.add_excuse(LOST_SUBSCRIBER.used(len(errors), error=errors[0]))
+            text = (
+                f"{plural(len(errors), 'subscriber')} lacked messages and could not reconnect "
+                f"({errors[0]}); read the server's log, or heal its faults inside the `run`"
+            )
+            self.summary.reasons.append(Reason(kind=ResultKind.STREAM_INTERRUPTED, text=text))
 
     def _was_interrupted(self, member: _Member, subscription: Subscription) -> bool:
         """Return whether a subscriber skipped messages for which no fault or move accounts."""

@@ -19,7 +19,6 @@ from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.expr import Qualified, Refuted
 from planc_runtime.plan.scope import Missing, NotObserved
 from planc_runtime.results.summary import Reason
-from planc_vocabulary.excuses import UNASKED_MAJORITY, Excused
 from planc_vocabulary.faults import DAMAGING, FREEZING, HEALED_BY_START
 from planc_vocabulary.operation_verbs import READING_VERBS
 from planc_vocabulary.result_kinds import ResultKind
@@ -76,7 +75,6 @@ class MajorityService:
         self._absence: _Absence | None = None
         self._violation: Refuted | None = None
         self._doubt = ""
-        self._unasked_outages: list[float] = []
         self._watched_load: float | None = None
         self._seen_blocks = len(self._phases.blocks)
         self._unread = len(oplog.history)
@@ -92,13 +90,13 @@ class MajorityService:
         if self._violation is not None:
             return self._violation
         if self._watched_load is None and has_missed_load:
-            return Qualified(self._doubt, self._excuses())
+            return Qualified(self._doubt)
         if self._watched_load is None:
             raise Missing("it follows a load, so write `always` with it before the `run`")
         if self._oplog.forked:
             raise NotObserved("the load runs in other processes; move the `always` before `run`")
         self._update()
-        return self._violation or Qualified(self._doubt, self._excuses())
+        return self._violation or Qualified(self._doubt)
 
     def _has_missed_brief_load(self) -> bool:
         """Return whether a whole load fell between two observations, as a few operations can.
@@ -111,11 +109,6 @@ class MajorityService:
         )
         missed = (each for each in ended if each.driven and each.start != self._watched_load)
         return any(each.end - each.start <= self._bound for each in missed)
-
-    def _excuses(self) -> tuple[Excused, ...]:
-        if not (outages := self._unasked_outages):
-            return ()
-        return (UNASKED_MAJORITY.used(len(outages), seconds=max(outages)),)
 
     async def _await_decision(self) -> None:
         """A fault that ends before the majority has served would leave the promise untested."""
@@ -171,7 +164,7 @@ class MajorityService:
         if (seconds := now - since) <= self._bound or absence.is_decided:
             return
         if not self._was_asked(absence):
-            self._unasked_outages.append(seconds)
+            self._report_unasked(absence.describe(seconds))
         elif self._extender.patience(since, self._bound).is_over(now):
             self._decide(absence, seconds)
         else:
@@ -208,7 +201,10 @@ class MajorityService:
             self._report_unasked(outage)
 
     def _report_unasked(self, outage: str) -> None:
-        text = f"the load sent no change to a node of the majority that could serve it: {outage}"
+        text = (
+            f"the load sent no change to a node of the majority that could serve it: {outage}; "
+            "if all clients were still waiting, give them a shorter `timeout`"
+        )
         self._extender.summary.reasons.append(Reason(kind=ResultKind.NODE_NOT_ASKED, text=text))
 
     def _end_absence(self) -> None:

@@ -43,7 +43,7 @@ from planc_runtime.plan.requests import Command, Http, Python
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.undecodable_body import Undecodable
 from planc_vocabulary.additions import Added
-from planc_vocabulary.faults import HEALED_BY_START, VERSION_CHANGES
+from planc_vocabulary.faults import CRASHES, FREEZING, HEALED_BY_START, VERSION_CHANGES
 
 REQUIRED_BY = "of_metric"
 DEFAULT_INTERVAL = 1.0
@@ -51,6 +51,8 @@ DEFAULT_INTERVAL = 1.0
 SCRAPE_TIMEOUT = 2.0
 """The timeout of a scrape in seconds. A slower scrape is a gap in the series."""
 _EDGE_TIMEOUT = 0.25
+_WHILE_STOPPING = 0.04
+"""Seconds between the scrapes of a process that shuts down, and may count until its end."""
 _GZIP = 31
 """The value of zlib's `wbits` for the gzip format, whose members can be concatenated."""
 _MAX_BYTES = 32 * 1024 * 1024
@@ -66,6 +68,8 @@ class Reading:
     incarnation: int = 0
     """The number of times that the node had been started."""
     is_down: bool = False
+    precedes_halt: bool = False
+    """Whether a crash or a pause waited for it, so that a halted process has counted no more."""
 
     @property
     def text(self) -> str:
@@ -103,6 +107,8 @@ class MetricsScraper:
         self._tasks: dict[ClusterNode, asyncio.Task[None]] = {}
         self._probe_clients: dict[ClusterNode, ProbeClient] = {}
         self._readings: dict[ClusterNode, Readings] = {}
+        self._shutdown_due = 0.0
+        """The time until which some node may begin to shut down."""
 
     @cached_property
     def _is_required(self) -> bool:
@@ -126,9 +132,18 @@ class MetricsScraper:
         await asyncio.gather(*(self._scrape(node) for node in nodes if node in self._readings))
 
     async def before_fault(self, fault: Fault) -> None:
-        """Read the counters that a fault is about to reset."""
-        if fault.kind in HEALED_BY_START | VERSION_CHANGES:
-            await self.catch_up()
+        """Read the counters that a fault is about to reset or to hide."""
+        if not self._is_required or fault.kind not in HEALED_BY_START | VERSION_CHANGES | FREEZING:
+            return
+        began = self.context.now()
+        await self.catch_up()
+        if fault.kind in CRASHES | FREEZING:
+            for readings in self._readings.values():
+                for each in takewhile(lambda e: e.moment >= began, reversed(readings.all)):
+                    each.precedes_halt = True
+        else:
+            self._shutdown_due = self.context.now() + _EDGE_TIMEOUT
+            self.window_boundary.notify_all()
 
     async def catch_up(self) -> None:
         """Read what the nodes have counted so far, if a measure will need it."""
@@ -210,8 +225,10 @@ class MetricsScraper:
             now = self.context.now()
             if now >= due:
                 due = max(due + every, now)
+            is_ending = now < self._shutdown_due or (self._is_required and node.killed)
+            pause = _WHILE_STOPPING if is_ending and node.running else max(due - now, 0.001)
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(max(due - now, 0.001)):
+                async with asyncio.timeout(pause):
                     await self.window_boundary.wait()
 
     async def _scrape(self, node: ClusterNode) -> None:
@@ -310,7 +327,7 @@ def _endings(readings: list[Reading]) -> list[tuple[float, float]]:
     endings, last = [], None
     for each in readings:
         if last is not None and (each.is_down or each.incarnation != last.incarnation):
-            endings.append((last.moment, each.moment))
+            endings += [] if last.precedes_halt else [(last.moment, each.moment)]
             last = None
         if each.page is not None:
             last = each

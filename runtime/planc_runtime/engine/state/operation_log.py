@@ -48,6 +48,8 @@ class OperationLog:
     """Every call of a step, by client and operation, for the invariants across services."""
     turned_away: list[float] = field(default_factory=list)
     """The times at which the requests of steps ended as they do if the service is busy."""
+    other_changes: list[float] = field(default_factory=list)
+    """The times of the `http`, `exec` and `python` steps that may have changed any data."""
     server_errors: ServerErrors = field(default_factory=ServerErrors)
     failed_steps: FailedSteps = field(default_factory=FailedSteps)
     forked: set[str] = field(default_factory=set)

@@ -11,8 +11,6 @@ from planc_runtime.engine.scenario_config import Refusal, RefusedLoad
 from planc_runtime.results.verdict_rule import Ending
 from planc_vocabulary.excuses import Excused
 
-SLOW_READING = "slow_reading"
-"""The key in a pass's data for the seconds of a reading that outlasted the check's bound."""
 IS_REFUSAL = "is_refusal"
 """The entry of a verdict's data which says that a comparison run may explain its outage."""
 SILENT_NODES = "silent_nodes"

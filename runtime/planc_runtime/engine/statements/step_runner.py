@@ -31,6 +31,7 @@ from planc_runtime.engine.statements.starting_nodes import StartingNodes
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator, needs_checker
 from planc_runtime.engine.verdicts.expectation_kinds import (
+    before_faults,
     claim_of,
     compares_data,
     concern_of,
@@ -443,15 +444,15 @@ class StepRunner:
         self, location: SourceLocation | None, expectation: Any, window: Window | None
     ) -> None:
         """Hold a stress run to a limit on errors, if its errors are wrong under any load."""
-        if (
-            self._faults.all
-            or self._phases.load_since is not None
-            or not limits_errors(expectation)
-        ):
+        if self._phases.load_since is not None or not limits_errors(expectation):
             return
-        if not has_only_race_errors(self._oplog, self._phases):
+        if not has_only_race_errors(self._oplog, self._phases, self._faults):
             return
-        verdict = await self._evaluator.evaluate_expectation(expectation, window)
+        evaluate = self._evaluator.evaluate_expectation
+        verdict = await evaluate(expectation, window)
+        if verdict.result is Result.FAILED and self._faults.all:
+            # A system that recovers may turn bursts away, so the earlier errors must suffice.
+            verdict = await evaluate(before_faults(expectation), None)
         if verdict.result is Result.FAILED:
             cause = "the errors began when requests overlapped, and the service turned none away"
             evidence = [cause, *verdict.evidence]

@@ -23,7 +23,6 @@ from planc_runtime.checkers.cross_service.appearances import (
     check_appearances,
     shown_effects,
 )
-from planc_runtime.checkers.cross_service.evidence import tolerance
 from planc_runtime.checkers.cross_service.read_back_sample import read_back_sample
 from planc_runtime.checkers.cross_service.remarks import Effect, unmet_faults
 from planc_runtime.checkers.cross_service.repeats_across_restarts import has_appeared, to_repeat
@@ -41,7 +40,6 @@ from planc_runtime.engine.evidence.cross_service_rounds import Pair, Rounds
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
-from planc_runtime.engine.state.run_notes import SLOW_READING
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.wait_extender import Evidence, WaitExtender
 from planc_runtime.engine.task_groups import run_concurrently
@@ -58,7 +56,7 @@ from planc_runtime.engine.verdicts.cross_service_values import (
     with_id_field,
 )
 from planc_runtime.engine.verdicts.fault_evidence_checks import faults_of
-from planc_runtime.engine.verdicts.selected_fields import FieldEvidence, selects_fields
+from planc_runtime.engine.verdicts.selected_fields import FieldEvidence, excluded_fields
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation, Outcome
@@ -74,7 +72,6 @@ from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_formatting import show
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
-from planc_vocabulary.excuses import SLOW_READ_BACK
 from planc_vocabulary.faults import CRASHES, HEALING_FAULTS
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -242,7 +239,7 @@ class CrossServiceChecks:
             wanted.never,
         )
         polls = self._polls(wanted, rule)
-        snapshots, lookups = polls.snapshots, polls.lookups
+        snapshots = polls.snapshots
         if self.is_as_written and (repeats := self._to_repeat(wanted)):
             repeating = self._repeat(wanted, repeats, snapshots, since + within * _REPEAT_SHARE)
             await run_concurrently([polls.run(), repeating])
@@ -251,8 +248,6 @@ class CrossServiceChecks:
         error = polls.error
         if not is_timed:
             rule = replace(rule, within=self.context.now() - since)
-        if is_lookup(wanted):
-            rule = replace(rule, is_queued=lookups.slowest <= within + tolerance(within))
         # Operations that were in flight may have completed during the polls.
         requests = self._requests(wanted)
         restarts = self._restarts(requests[0].operation.invoked if requests else since)
@@ -260,8 +255,6 @@ class CrossServiceChecks:
         verdict = appearance_verdict(
             requests, snapshots, rule, self._faults(), error, restarts, samples
         )
-        if is_timed:
-            verdict = _with_slow_pass(verdict, lookups.covered_at - since, within)
         if self.is_as_written and is_timed:
             self._note_effects(wanted, requests, snapshots, rule)
         if verdict.result is Result.FAILED and rule.nothing_else and self.oplog.is_shared:
@@ -479,7 +472,7 @@ class CrossServiceChecks:
         keyed, subjects, compared = wanted.each is not None, list[ComparedPart](), list[Pair]()
         for first, second, last in calls.values():
             is_shared = partial(fields.is_shared, first, second)
-            comparison = Comparison(since, within, columns, is_shared, is_queued=keyed)
+            comparison = Comparison(since, within, columns, is_shared)
             subjects.append(ComparedPart(_names(first, second), comparison, last))
             compared.append(Pair(first, second, comparison))
         # A cache is most likely stale after an unknown outcome, and its entries expire.
@@ -506,14 +499,10 @@ class CrossServiceChecks:
         left_out = {name for each in subjects for name in each.comparison.ignored}
         # A field that some keys have is not left out on purpose.
         required = left_out.intersection(columns)
-        if left_out and not selects_fields(wanted.second, columns, left_out):
-            required |= fields.data_fields(left_out, [each.comparison for each in subjects])
+        required |= left_out - excluded_fields(wanted.second)
         verdict = agreement_verdict(
             subjects, within, self._faults(), keyed=keyed, required=required, skipped=skipped
         )
-        if is_timed and subjects:
-            covered_at = max(each.comparison.first_read for each in subjects)
-            verdict = _with_slow_pass(verdict, covered_at - since, within)
         failed = [each for each in compared if each.comparison.state == "differs"]
         if failed:
             reviewed = self._unless_one_side_is_paged(verdict, failed)
@@ -619,16 +608,6 @@ def _source(wanted: Appears) -> Hashable:
     """Return what queries have in common if the rows of one show what the other can return."""
     query = wanted.query
     return query.arguments[:2] if query.kind == "call" and is_lookup(wanted) else query.describe()
-
-
-def _with_slow_pass(verdict: Verdict, seconds: float, within: float) -> Verdict:
-    """Add to a pass that the last key was first read after the bound, if it was."""
-    if verdict.result is not Result.PASSED or seconds <= within + tolerance(within):
-        return verdict
-    measured = f"{verdict.measured}; reading every key took {seconds:.1f} s"
-    data = {**verdict.data, SLOW_READING: round(seconds, 3)}
-    excuses = list(dict.fromkeys([*verdict.excuses, SLOW_READ_BACK.used(1)]))
-    return replace(verdict, measured=measured, excuses=excuses, data=data)
 
 
 def _is_unknown(subject: ComparedPart) -> bool:

@@ -26,15 +26,18 @@ from planc_runtime.engine.temporal_condition_evaluator import (
 from planc_runtime.engine.verdicts.baseline_comparison import Baselines
 from planc_runtime.engine.verdicts.combinators import best, negated, worst
 from planc_runtime.engine.verdicts.durability_checks import DurabilityChecks
+from planc_runtime.engine.verdicts.fault_evidence_checks import with_unserved_faults
 from planc_runtime.engine.verdicts.history_checks import HistoryChecks
 from planc_runtime.engine.verdicts.log_checks import LogChecks
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
 from planc_runtime.engine.verdicts.reach import OverlapCheck
+from planc_runtime.engine.verdicts.workload_timeline_and_history import shared_history
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.call_results import per_node
 from planc_runtime.plan.compound_expr import Both, Either, Negate
 from planc_runtime.plan.cross_service import Agrees, Appears
+from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expectations import (
     AcknowledgedWrites,
     HistoryIs,
@@ -76,12 +79,12 @@ class ExpectationEvaluator:
                 verdict = await self.history_checks.history_is(expectation, window)
                 if not expectation.holds:
                     return verdict
-                return self.overlap_check.exposed(verdict, expectation.workload)
+                return self._exposed(verdict, expectation.workload)
             case AcknowledgedWrites():
                 verdict = await DurabilityChecks(self.history_checks).acknowledged_writes(
                     expectation
                 )
-                return verdict if expectation.lost else self.overlap_check.exposed(verdict, None)
+                return verdict if expectation.lost else self._exposed(verdict, None)
             case Appears() | Agrees():
                 return await self.cross_service_checks().check(expectation)
             case IllegalRefused():
@@ -125,6 +128,12 @@ class ExpectationEvaluator:
         is_open = earlier is Result.INCONCLUSIVE
         checks = replace(self.history_checks, gathers=False, measures_power=is_open)
         return await replace(self, history_checks=checks).evaluate_expectation(expectation, window)
+
+    def _exposed(self, verdict: Verdict, workload: Workload | None) -> Verdict:
+        """Add to the verdict on a property what the load has not exposed it to."""
+        checks, history = self.history_checks, shared_history(workload, self.oplog, self.phases)
+        verdict = self.overlap_check.exposed(verdict, workload)
+        return with_unserved_faults(verdict, history, checks.faults, checks.topology)
 
     def _illegal(self) -> Verdict:
         if not self.explorer.explorations:

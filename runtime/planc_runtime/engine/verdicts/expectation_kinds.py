@@ -8,12 +8,14 @@ this classification to distinguish the two cases.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any
 
 from planc_runtime.engine.state.run_notes import Claim
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
+from planc_runtime.history.windows import Window, WindowKind
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.call_results import DataResult, MultiNodeResult
 from planc_runtime.plan.compound_expr import Both, Negate
@@ -91,6 +93,16 @@ def limits_errors(expectation: Any) -> bool:
     sides = expectation.parts() if isinstance(expectation, Binary) else ()
     names = {each.name for each in sides if isinstance(each, Measure)}
     return bool(names) and names <= ERROR_MEASURES
+
+
+def before_faults(limit: Binary) -> Binary:
+    """Return a comparison whose measures cover only the time before the first fault."""
+    window = Window(WindowKind.BEFORE_FAULTS)
+    left, right = (
+        replace(each, window=window) if isinstance(each, Measure) else each
+        for each in (limit.left, limit.right)
+    )
+    return Binary(limit.symbol, left, right)
 
 
 def recovery_limit(expectation: Any) -> tuple[Measure, Any] | None:

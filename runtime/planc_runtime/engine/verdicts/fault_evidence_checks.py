@@ -4,20 +4,29 @@ faults.
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Collection, Sequence
 from dataclasses import replace
+from math import inf
+from operator import attrgetter
 
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.fencing import is_accepted
 from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, untested_restarts
 from planc_runtime.checkers.verdicts import vacuous
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.history import History
+from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation import READS
+from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import FaultSummary
-from planc_vocabulary.faults import HEALED_BY_START
+from planc_vocabulary.faults import FREEZING, HEALED_BY_START
+from planc_vocabulary.phrases import first_few
+from planc_vocabulary.result_kinds import Routine
 
 OF_MESSAGES = frozenset({"at-least-once", "exactly-once", "queue-total"})
 _DATA_PROPERTIES = OF_MESSAGES | {"linearizable", "set-total", "counter-total"}
@@ -136,6 +145,44 @@ def locked_across(verdict: Verdict, history: History, faults: Sequence[Fault]) -
             return _inconclusive(verdict, reason)
     remarks = [f"the leases were too short to show whether they survive {e}" for e in untested[:1]]
     return replace(verdict, remarks=[*verdict.remarks, *remarks])
+
+
+def with_unserved_faults(
+    verdict: Verdict, history: History, faults: ActiveFaults, topology: Topology
+) -> Verdict:
+    """Add to a pass that it rests on no answer from the time of some fault."""
+    if verdict.result is not Result.PASSED or not faults.all:
+        return verdict
+    sent = [o for o in with_absences(history.operations) if o.workload and not is_stream_event(o)]
+    sent.sort(key=attrgetter("invoked"))
+    unserved: list[ActiveFault] = []
+    for fault in faults.all:
+        record = fault.record
+        end = inf if record.end is None else record.end
+        first, last = (
+            bisect_left(sent, at, key=attrgetter("invoked")) for at in (record.start, end)
+        )
+        during = sent[first:last]
+        if record.hold is InjectionStatus.SKIPPED or not during:
+            continue
+        if not any(o.served and o.completed is not None and o.completed <= end for o in during):
+            unserved.append(fault)
+    if not unserved:
+        return verdict
+    surprising = [each for each in unserved if not _halts_cluster(each, topology)]
+    names = dict.fromkeys(f"`{each.record.name}`" for each in surprising or unserved)
+    text = (
+        f"no request succeeded during {first_few(list(names), 2)}, so the history shows nothing "
+        "about that time; `expect availability during faults > 0%` requires an answer"
+    )
+    return replace(verdict, remarks=[*verdict.remarks, text if surprising else Routine(text)])
+
+
+def _halts_cluster(fault: ActiveFault, topology: Topology) -> bool:
+    """Return whether the plan itself has asked for an outage."""
+    clusters = (topology.nodes_of(node.cluster) for node in fault.nodes)
+    is_whole = any(all(node in fault.nodes for node in nodes) for nodes in clusters)
+    return is_whole and fault.kind in HEALED_BY_START | FREEZING
 
 
 def _not_read_back(fault: Fault, evidence: Evidence) -> str:

@@ -52,16 +52,18 @@ def count_errors(oplog: OperationLog, faults: ActiveFaults) -> Counter[str]:
     )
 
 
-def has_only_race_errors(oplog: OperationLog, phases: RunPhases) -> bool:
-    """Return whether requests broke each other, which no lack of capacity explains.
+def has_only_race_errors(oplog: OperationLog, phases: RunPhases, faults: ActiveFaults) -> bool:
+    """Return whether requests broke each other before any fault, and not for lack of capacity.
 
     Nothing was refused or late, the first server error hit a request that overlapped another, and
     some error needed at most two requests. A race may leave damage from which later ones suffer.
     """
-    if any(load.turned_away for block in phases.blocks for load in block.loads):
+    first_fault = min((each.record.start for each in faults.all), default=inf)
+    loads = (load for block in phases.blocks for load in block.loads)
+    if any(at < first_fault for load in loads for at in load.turned_away):
         return False
     errors = _with_concurrency(
-        oplog.history, inf, _ERRORS | {ReplyClass.ABORTED, ReplyClass.DENIED}
+        oplog.history, first_fault, _ERRORS | {ReplyClass.ABORTED, ReplyClass.DENIED}
     )
     is_internal = all(o.outcome is Outcome.UNKNOWN for o, _ in errors)
     sizes = [size for _, size in errors]

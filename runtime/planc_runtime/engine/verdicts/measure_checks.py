@@ -43,10 +43,12 @@ from planc_runtime.engine.verdicts.workload_timeline_and_history import (
 )
 from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import with_absences
+from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
 from planc_runtime.interfaces.exchange import EXAMPLES
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.unit_formatting import show, show_apart
 from planc_runtime.plan.expectations import (
     Measure,
@@ -149,6 +151,7 @@ class MeasureChecks:
         start = max(began, now - seconds)
         history = self.oplog.history.operations
         first = bisect_left(history, start - _MAX_REQUEST_SECONDS, key=lambda each: each.invoked)
+        self._mark_forgotten_keys(history[first:])
         # A request that timed out counts when it ends. One in flight has no outcome yet.
         recent = [
             each
@@ -161,6 +164,12 @@ class MeasureChecks:
             return Measurement(0.0, "/s", 0)
         of = self._operation(wanted)
         return measure(wanted.name, History(recent), Timeline(start, now), of=of, stat=wanted.stat)
+
+    def _mark_forgotten_keys(self, operations: Sequence[Operation]) -> None:
+        if any(each.reply_class is ReplyClass.NOT_FOUND for each in operations):
+            from planc_runtime.engine.verdicts.forgotten_keys import mark_forgotten_keys
+
+            mark_forgotten_keys(operations, self.oplog, self.phases, self.topology)
 
     def _readings(self, wanted: Measure) -> Mapping[str, Sequence[tuple[float, float]]] | None:
         if wanted.target is None:
@@ -248,6 +257,7 @@ class MeasureChecks:
         """Return the verdict of a check, with what a busy host or an excuse has to do with it."""
         from planc_runtime.engine.verdicts.measure_excuses import covered_operations, with_excuses
 
+        self._mark_forgotten_keys(self.oplog.history.operations)
         verdict = self.overload_check.check_with_correction(check, name)
         if wanted.target is not None or "value" not in verdict.data:
             return verdict
@@ -407,12 +417,7 @@ def _verdict(
     text = ", ".join(filter(None, (f"{wanted.describe()} was {shown}{where}", measurement.note)))
     if result is Result.PASSED:
         data.pop(PERIOD, None)
-        verdict = Verdict(result, text, requirement, (), data)
-        if measurement.excuse is None:
-            return verdict
-        excused, worst = measurement.excuse
-        is_needed = compare(Bounds.exactly(worst)) is not Result.PASSED
-        return verdict.excused_by(excused) if is_needed else verdict
+        return Verdict(result, text, requirement, (), data)
     if low < high:
         data["bounds"] = [None if isinf(bound) else bound for bound in (low, high)]
     if result is Result.INCONCLUSIVE:

@@ -1,19 +1,18 @@
 """Tests of whether the second source of `agrees with` may lack a field of the first.
 
 A field that only the first source has may be stale there, lost in the second, or never meant to be
-in the second. `select id, amount` leaves the other columns out on purpose, and a field of every row
-that no request has supplied, such as a link, is made by the first source.
+in the second. Only the plan can say that it does not matter.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from functools import cached_property
 from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.cross_service.agreement import Comparison, records_in
+from planc_runtime.checkers.cross_service.agreement import records_in
 from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.engine.clients.sent_operations import only_reads
 from planc_runtime.history.operation import Operation
@@ -23,23 +22,15 @@ from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import Expr, NamedValue
 from planc_runtime.plan.requests import Command, Http, Line, ProtocolRequest, Query, Redis
 
-_ALL_COLUMNS = re.compile(r"(select|distinct|returning|[,.])\s*\*", re.IGNORECASE)
 
-
-def selects_fields(step: Step, returned: Collection[str], missing: Collection[str]) -> bool:
-    """Return whether a call names every field that it returned, or excludes every missing one."""
-    parts: tuple[Any, ...] = (step.arguments, step.options.get("json"), step.options.get("body"))
-    returns = None
-    if step.kind == "call":
-        client, name, *arguments = step.arguments
-        returns = client.operations[name].returns
-        parts = (arguments, client.operations[name].action, returns)
-    if isinstance(returns, Call) and returns.name == "without":
-        return set(missing) <= set(_literals(returns.arguments[1:]))
-    text = " ".join(_literals(parts))
-    return not _ALL_COLUMNS.search(text) and all(
-        re.search(rf"(?<!\w){re.escape(name)}(?!\w)", text, re.IGNORECASE) for name in returned
-    )
+def excluded_fields(step: Step) -> set[str]:
+    """Return the fields that a call removes from its result with `without`."""
+    if step.kind != "call":
+        return set()
+    client, name, *_ = step.arguments
+    returns = client.operations[name].returns
+    excludes = isinstance(returns, Call) and returns.name == "without"
+    return set(_literals(returns.arguments[1:])) if excludes else set()
 
 
 class FieldEvidence:
@@ -55,18 +46,6 @@ class FieldEvidence:
         if call == _identity(first):
             return _plain(name) in (self._supplied or ())
         return name in self._returned.get(call, ())
-
-    def data_fields(self, fields: Iterable[str], comparisons: Sequence[Comparison]) -> set[str]:
-        """Return the fields that may be stored data. Without a known write, any field may be."""
-        values = (value for each in comparisons for value in each.values[0].values())
-        rows = [row for value in values for row in records_in(value)]
-        return {
-            name
-            for name in fields
-            if self._supplied is None
-            or _plain(name) in self._supplied
-            or 0 < sum(name in row for row in rows) < len(rows)
-        }
 
     @cached_property
     def _supplied(self) -> set[str] | None:

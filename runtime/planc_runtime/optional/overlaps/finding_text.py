@@ -175,6 +175,8 @@ def _consequence(alarm: Alarm) -> str:
             return f"{next(iter(alarm.broken)).call.name} fails from then on"
         case Harm.LOST_DATA:
             return f"data in {place} is gone that exists both before and after the whole write"
+        case Harm.LOST_JOB if len(alarm.run.writes) > 1 and alarm.places[0].aspect is Aspect.SENT:
+            return f"both succeed, but {place} gets only one request, which may be a batch"
         case Harm.PARTIAL_WRITE | Harm.LOST_JOB:
             return f"it is acknowledged, but its change of {place} is missing"
         case Harm.DOUBLE_WRITE:
@@ -189,8 +191,6 @@ def _consequence(alarm: Alarm) -> str:
             return f"it gets an error, and {read} then does not return what is stored"
         case Excuse.DOUBLE_CLICK:
             return "both succeed, but only one is stored"
-        case Excuse.BATCHED_REQUEST:
-            return f"both succeed, but {place} gets only one request"
         case Excuse.OTHER_REQUESTS:
             return "one of them posts values of a page that the other has outdated"
         case Excuse.BOOKKEEPING:
@@ -364,6 +364,8 @@ def _remedy(alarm: Alarm, harm: Harm) -> str:
     remedy = _REMEDIES[harm]
     if harm is Harm.LOST_UPDATE and _outlives_deletion(alarm):
         remedy = "add a foreign key, or read the record {lock} before the write"
+    elif harm is Harm.LOST_JOB and len(alarm.run.writes) > 1:
+        remedy = "send a request for each call, unless one batch serves them both"
     elif _has_lost_job(alarm):
         remedy = "hand the job to its worker only after the commit"
     elif harm is Harm.DUPLICATE and alarm.places[0].aspect is Aspect.CELL:

@@ -132,7 +132,8 @@ class PairJudge:
         if not possible_orders(outcome, serial):
             return [replace(alarm, kind=Excuse.DOUBLE_CLICK)]
         if batched := judge_effects(outcome, serial, were_apart=True):
-            return [replace(alarm, kind=Excuse.BATCHED_REQUEST, places=batched.places)]
+            # The bodies are not compared, so only the plan can say that one request serves both.
+            return [replace(alarm, kind=Harm.LOST_JOB, places=batched.places)]
         has_tested = any(outcome.acknowledged) and not any(map(is_throttled, alarm.run.replies))
         if has_tested and (minor := self._difference(alarm.run)):
             return [replace(alarm, kind=Excuse.BOOKKEEPING, places=minor.places)]

@@ -119,7 +119,6 @@ class Excuse(Enum):
     """A difference that passes. Each value is the name of a row in the table of excuses."""
 
     DOUBLE_CLICK = excuses.DOUBLE_CLICK.name
-    BATCHED_REQUEST = excuses.BATCHED_REQUEST.name
     OTHER_REQUESTS = excuses.OTHER_REQUESTS.name
     BOOKKEEPING = excuses.BOOKKEEPING.name
 

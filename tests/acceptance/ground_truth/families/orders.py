@@ -5,7 +5,7 @@ from .plans import plan
 
 CLIENT = """place(v) POST "/place" json { value: v } returns json.value
   shipments() GET "/shipments" returns json.value
-  listing() GET "/listing" returns json.value
+  listing() GET "/listing" returns without(json.value, "link")
   reprice(k, v) PUT "/set/{k}" json { value: v }
   cached(k) GET "/cached/{k}" returns json.value
   stored(k) GET "/stored/{k}" returns json.value"""

@@ -12,7 +12,7 @@ from .truth import ORDERINGS
 
 REQUEST_TIME = 40
 """A bound on the milliseconds that the simulated network adds to an operation."""
-AFTERMATH, SHORTEST_DOWNTIME = 1000, 500
+AFTERMATH, LONGEST_WAIT = 1000, 500
 SHARES = ("availability", "error rate")
 HIGHER_IS_BETTER = ("availability", "throughput", "goodput")
 WINDOWS_OF_A_FAULT = ("during faults", "before faults")
@@ -184,14 +184,14 @@ class Measures:
             follows_fault = any(e.start <= waiting[0] <= e.end + AFTERMATH for e in run.faults)
             if name == "downtime" or follows_fault:
                 longest = min(after, run.end) - before + REQUEST_TIME
-                lengths.append((waiting[-1] - waiting[0], longest, after >= run.end))
+                has_error = any(e.code != 200 and before < e.sent < after for e in requests)
+                shortest = 0 if has_error else LONGEST_WAIT
+                lengths.append((waiting[-1] - waiting[0], longest, after >= run.end, shortest))
         is_open = any(each[2] for each in lengths)
         if name == "recovery":
             low, high = (max((each[end] for each in lengths), default=0) for end in (0, 1))
         else:
-            low, high = (
-                sum(e[end] for e in lengths if e[end] > SHORTEST_DOWNTIME) for end in (0, 1)
-            )
+            low, high = (sum(e[end] for e in lengths if e[end] > e[3]) for end in (0, 1))
         return Measured(low - REQUEST_TIME, high + REQUEST_TIME, is_open)
 
     def _increase(self, runs):

@@ -31,15 +31,12 @@ def down(*spans: tuple[float, float], f: str = "", node: str = "") -> IsDown:
     )
 
 
-def recovery(
-    is_down: IsDown, *faults: FaultWindow, window: Window | None = None, refused_from: float = inf
-) -> Measurement:
+def recovery(is_down: IsDown, *faults: FaultWindow, window: Window | None = None) -> Measurement:
     operations = []
     for number in range(int(END * 40)):
         at, name, node = number / 40, ("read", "write")[number % 2], f"n{number // 2 % 2 + 1}"
         outcome = Outcome.UNKNOWN if is_down(at, name, node) else Outcome.OK
-        failure = "connection refused" if at >= refused_from else "500"
-        error = failure if outcome is Outcome.UNKNOWN else None
+        error = "500" if outcome is Outcome.UNKNOWN else None
         operations.append(
             op(0, name, "k", at=(at, at + 0.002), outcome=outcome, error=error, node=node)
         )
@@ -73,10 +70,10 @@ CASES = {
     ),
     "slow, and paused meanwhile": (STUCK, [DB, pause("web", 6, 6.5)], "shown"),
     "a restart within the first fault": (down((1, 8)), [crash("db", 1, 7.8), WEB], "shown"),
-    "back to back": (down((1, 2.7)), [DB, crash("web", 2)], "remark"),
-    "overlapping": (STUCK, [crash("db", 1, 6.2), WEB], "remark"),
-    "as slow after the restart": (down((1, 9)), [DB, crash("web", 4)], "remark"),
-    "ended by another heal": (down((1, 8)), [DB, pause("db", 5, 8), WEB], "remark"),
+    "back to back": (down((1, 2.7)), [DB, crash("web", 2)], "unproven"),
+    "overlapping": (STUCK, [crash("db", 1, 6.2), WEB], "unproven"),
+    "as slow after the restart": (down((1, 9)), [DB, crash("web", 4)], "unproven"),
+    "ended by another heal": (down((1, 8)), [DB, pause("db", 5, 8), WEB], "unproven"),
 }  # fmt: skip
 
 
@@ -84,17 +81,8 @@ CASES = {
 def test_what_the_run_shows(is_down: IsDown, faults: list[FaultWindow], expected: str) -> None:
     found = recovery(is_down, *faults)
 
-    shown = "unproven" if found.interval.high == inf else "remark" if found.excuse else "shown"
+    shown = "unproven" if found.interval.high == inf else "shown"
     assert shown == expected, found
-
-
-@pytest.mark.parametrize(("refused_from", "is_bounded"), [(4.0, False), (1.0, True)])
-def test_a_slow_start_excuses_only_a_process_that_was_starting_before(
-    refused_from: float, is_bounded: bool
-) -> None:
-    found = recovery(down((1, 9)), DB, crash("web", 4), refused_from=refused_from)
-
-    assert (found.interval.high < inf) == is_bounded
 
 
 def test_the_reason_names_both_faults_and_the_outage_still_counts() -> None:

@@ -263,12 +263,12 @@ def test_a_pause_of_the_load_is_no_outage() -> None:
     assert measured("downtime", operations).value == 0
 
 
-def test_downtime_adds_up_the_long_gaps() -> None:
+def test_downtime_adds_up_short_and_long_outages() -> None:
     refused = [failed(0, "read", "x", at=(t, t), error="503") for t in (3.0, 3.3, 6.0, 6.5)]
     operations = [*steady(0, 3), *refused[:2], *steady(3.4, 6), *refused[2:], *steady(7, 10)]
     downtime = measured("downtime", operations)
-    assert downtime.value == pytest.approx(1.01)
-    assert len(downtime.evidence) == 1
+    assert downtime.value == pytest.approx(0.41 + 1.01)
+    assert len(downtime.evidence) == 2
 
 
 def test_share_of_requests() -> None:

@@ -145,8 +145,8 @@ def test_a_counter_that_is_no_lower_after_a_restart_may_have_been_reset(after, b
     assert tuple(increase(scraped, 0, 1).interval) == bounds
 
 
-@pytest.mark.parametrize(("last_read", "is_excused"), [(0.2, True), (0.99, False)])
-def test_the_unread_end_of_a_process_is_an_excuse(last_read, is_excused) -> None:
+@pytest.mark.parametrize(("last_read", "is_open"), [(0.2, True), (0.99, False)])
+def test_the_unread_end_of_a_process_may_have_counted_anything(last_read, is_open) -> None:
     scraped = ScrapedMetric([0, last_read, 2], [[0, 0, 0]], endings=[(last_read, 1.0)])
 
-    assert (increase(scraped, 0, 2).excuse is not None) == is_excused
+    assert (increase(scraped, 0, 2).interval.high == float("inf")) == is_open
