@@ -32,8 +32,10 @@ def _draft_of(path: AnyPath, mode: int | None) -> Iterator[str]:
         if mode is not None:
             os.chmod(draft, mode)
         os.replace(draft, path)
-    except BaseException:
+    except BaseException as error:
         discard(draft)
+        if isinstance(error, OSError) and error.filename == draft:
+            error.filename = os.fspath(path)  # The draft's name means nothing to the user.
         raise
 
 

@@ -205,7 +205,7 @@ def test_reports_that_cannot_be_written(project: Path, planc: Planc) -> None:
     (project / "reports").write_text("a file")
     done = planc("run")
     assert done.status == 2
-    assert "the reports cannot be written" in done.err
+    assert "the reports could not be written" in done.err
     assert "--reports DIR" in done.err
 
 
@@ -214,7 +214,7 @@ def test_a_report_directory_that_cannot_exist(project: Path, planc: Planc, folde
     for verb in ("run", "mutate"):
         done = planc(verb, "--reports", folder)
         assert done.status == 2
-        assert "the reports cannot be written" in done.err
+        assert "the reports could not be written" in done.err
 
 
 @pytest.mark.process

@@ -123,6 +123,6 @@ def _writing(reports: Path) -> Iterator[None]:
     except OSError as error:
         path = display_path(Path(error.filename or reports))
         raise UsageError(
-            f"the reports cannot be written: {path}: {error.strerror or type(error).__name__}",
+            f"the reports could not be written: {path}: {error.strerror or type(error).__name__}",
             "write them elsewhere: --reports DIR",
         ) from error
