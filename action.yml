@@ -48,9 +48,6 @@ inputs:
   inconclusive:
     description: The result, `fail` or `pass`, if nothing failed but a scenario or the hunt was inconclusive, or all were skipped.
     default: fail
-  unavailable:
-    description: The result, `fail` or `pass`, if a scenario is skipped because a program or a capability is missing.
-    default: fail
   upload:
     description: Whether the reports are kept as an artifact.
     default: 'true'
@@ -226,12 +223,10 @@ runs:
         SHARD: ${{ inputs.shard }}
         MERGE: ${{ inputs.merge }}
         INCONCLUSIVE: ${{ inputs.inconclusive }}
-        UNAVAILABLE: ${{ inputs.unavailable }}
         COMMENT: ${{ steps.diff.outputs.comment }}
       run: |
         read -rd '' -a plans <<<"$PLANS" || true
         read -rd '' -a more <<<"$ARGUMENTS" || true
-        if [ "$UNAVAILABLE" != pass ]; then more=(--fail-on-unavailable "${more[@]}"); fi
         if [ -n "$SHARD" ]; then more=(--shard "$SHARD" "${more[@]}"); fi
         if [ -n "$MERGE" ]; then plans=(--merge "$MERGE"/*/); fi
         # A single artifact is downloaded without a folder of its own.

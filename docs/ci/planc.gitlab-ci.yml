@@ -23,7 +23,6 @@ variables:
   PLANC_ON: ''                # the backend; empty means the one of planc.yaml
   PLANC_FAIL_ON: ''           # verdicts of the comparison that fail the job, for instance unproven; see planc diff --accept
   PLANC_ARGUMENTS: ''         # further arguments of planc run; --coverage publishes the code coverage
-  PLANC_UNAVAILABLE: fail     # `pass` accepts scenarios that are skipped for a missing program or capability
   PLANC_HUNT: ''              # how long each merge request hunts for bugs, such as 5m; empty means no hunt
   PLANC_HUNT_ARGUMENTS: ''    # further arguments of planc hunt, such as --strict
 
@@ -76,8 +75,7 @@ planc:diff:
 planc:run:
   extends: .planc
   script:
-    - if [ "$PLANC_UNAVAILABLE" = pass ]; then gate=; else gate=--fail-on-unavailable; fi
-    - planc run $PLANC_PATHS ${PLANC_ON:+--on "$PLANC_ON"} --reports reports $gate $PLANC_ARGUMENTS
+    - planc run $PLANC_PATHS ${PLANC_ON:+--on "$PLANC_ON"} --reports reports $PLANC_ARGUMENTS
   coverage: '/_coverage.coverage.xml \((\d+(?:\.\d+)?) %/'
   artifacts:
     when: always

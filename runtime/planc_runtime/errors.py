@@ -41,8 +41,12 @@ class BuildFailed(CannotRun):
     """The build command of a service failed, which says nothing about the service's behaviour."""
 
 
+class BackendMissing(CannotRun):
+    """This host lacks a whole backend, for example because it has no container engine."""
+
+
 class NotSupported(PlancError):
-    """The backend lacks a capability, so the scenario is skipped."""
+    """The backend lacks a capability, so the scenario cannot run there."""
 
     fault = ""
     """The kind of fault that needs the capability, if one does."""
@@ -54,7 +58,7 @@ class NotSupported(PlancError):
 
 
 class NotInstalled(NotSupported):
-    """A program under test is not installed, so the scenario is skipped."""
+    """A program under test is not installed, so the scenario cannot run here."""
 
     def __init__(self, message: str, *, help: str) -> None:
         super().__init__("", "", help=help)

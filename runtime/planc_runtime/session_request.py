@@ -28,11 +28,6 @@ _PREFIX = "planc_"
 """The prefix of the attributes of `config.option` that hold the fields."""
 
 
-def stack_backend_for(default: str) -> str | None:
-    """Return the backend of a scenario with a Compose stack, unless the default has containers."""
-    return "docker" if default in ("sim", "local") else None
-
-
 class IndexedTest(TypedDict):
     """What the compiler knows of a scenario's only test."""
 
@@ -49,8 +44,8 @@ class SessionRequest:
     """The scenarios that a pytest session runs, and the settings that it runs them with."""
 
     backend: str = "sim"
-    stack_backend: str | None = None
-    """The backend of scenarios with a Compose stack, if `backend` is only a default."""
+    is_backend_chosen: bool = True
+    """False if `backend` is only the first to try."""
     reports: Path = Path("reports")
     only: Sequence[str] = ()
     """Single tests, as `PLAN::TEST[CASE]`. A plan that is not named here runs all of its tests."""
@@ -120,6 +115,14 @@ class SessionRequest:
     ledger: str | None = None
     """The file of the `SessionLedger`."""
 
+    @property
+    def backends(self) -> tuple[str, ...]:
+        """The backends on which its scenarios may run."""
+        # Sessions without a scenario do not pay for this import.
+        from planc_vocabulary.backend_choice import offered_backends
+
+        return offered_backends(self.backend, is_chosen=self.is_backend_chosen)
+
     def control_for(self, test: str) -> str | None:
         """Return the control of the test `PLAN::TEST`, or else the control of the session."""
         prefix = f"{test}="
@@ -161,7 +164,7 @@ class SessionRequest:
         values["reports"] = Path(values.get("reports", SessionRequest.reports))
         if "backend" not in values:
             values["backend"] = default_backend
-            values["stack_backend"] = stack_backend_for(default_backend)
+            values["is_backend_chosen"] = False
         return SessionRequest(**values)
 
 

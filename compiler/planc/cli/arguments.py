@@ -112,7 +112,7 @@ class Parser(argparse.ArgumentParser):
         self.option("--dask", metavar="ADDRESS", help="run on the workers of this Dask scheduler")
 
     def backend(
-        self, help: str = "the backend (default: from planc.yaml, else sim; docker for Compose)"
+        self, help: str = "the backend (default: the first of sim, local and docker that fits)"
     ) -> None:
         metavar = "|".join((*BACKENDS, "..."))
         self.option("--on", type=backend_name, metavar=metavar, help=help)

@@ -17,9 +17,8 @@ if TYPE_CHECKING:
     from planc.execution.runner.selection import Selection
     from planc.project.project import Compiled
 
-_CONDITIONS = (
+JOB_CONDITIONS = (
     "profile", "on", "seed", "simulator", "repeat", "stretch", "plant", "control", "coverage",
-    "fail_on_unavailable",
 )  # fmt: skip
 _SELECTION = ("k", "m", "severity", "changed_since", "phases")
 
@@ -36,7 +35,7 @@ def describe_job(
     errors = result.progress.test_errors if result else ()
     return Job(
         shard=options.shard,
-        conditions={name: getattr(options, name) for name in _CONDITIONS},
+        conditions={name: getattr(options, name) for name in JOB_CONDITIONS},
         selection={name: getattr(options, name) for name in _SELECTION},
         backend_chosen=options.backend_chosen,
         plans=plan_digests(compiled),
@@ -53,9 +52,8 @@ def describe_job(
 def restore_options(options: argparse.Namespace, job: Job) -> None:
     """Take over the options of the jobs. Raises UsageError if a typed option contradicts them."""
     options.backend_chosen = job.backend_chosen
-    is_strict = options.fail_on_unavailable or job.conditions.get("fail_on_unavailable")
-    recorded = job.conditions | job.selection | {"fail_on_unavailable": bool(is_strict)}
-    for name in (*_CONDITIONS, *_SELECTION):
+    recorded = job.conditions | job.selection
+    for name in (*JOB_CONDITIONS, *_SELECTION):
         typed = getattr(options, name)
         if typed is not None and typed is not False and typed != recorded.get(name):
             raise UsageError(

@@ -8,6 +8,7 @@ from collections import defaultdict
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
+from planc.cli.job_options import JOB_CONDITIONS
 from planc.cli.run_options import run_parser
 from planc.errors import UsageError, flag_of
 from planc.execution.gates.evaluation import has_measurements
@@ -106,7 +107,7 @@ class LastFailed:
             settled.add(function)
             # A gate on measurements needs those of every scenario, and of the present sources.
             is_needed = result.changed is None or has_measurements(gates)
-            if result.summary.skip == "unavailable" or (is_stale(result) and is_needed):
+            if result.summary.is_unavailable or (is_stale(result) and is_needed):
                 again.add(function)
         return settled - again
 
@@ -116,10 +117,11 @@ def _conditions_of(job: Job) -> dict[str, Any]:
     given = {
         name: value
         for name, value in job.conditions.items()
+        if name in JOB_CONDITIONS
         if value is not None and value is not False and value != _DEFAULTS.get(name)
     }
     if not job.backend_chosen:
-        # With `--on`, the scenarios of a Compose stack would be skipped.
+        # With `--on`, no scenario would get another backend.
         given.pop("on", None)
     return given
 

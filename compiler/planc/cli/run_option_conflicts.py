@@ -34,7 +34,7 @@ _ONLY_ON_THIS_HOST = {
     ),
 }  # fmt: skip
 _IGNORED = {
-    "--watch": ("--shrink", "--phases", "--fail-on-unavailable"),
+    "--watch": ("--shrink", "--phases"),
     "--check-determinism": ("--shrink",),
 }
 _ATTRIBUTES = {"--allow-host": "allow_hosts"}

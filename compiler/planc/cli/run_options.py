@@ -237,11 +237,6 @@ def _add_results(parser: Parser) -> None:
         action="store_true",
         help="discard the stored baselines and trends, and compare later runs with this one",
     )
-    parser.option(
-        "--fail-on-unavailable",
-        action="store_true",
-        help="fail if a scenario is skipped because a program or a capability is missing",
-    )
     parser.output_format("diagnostics; json adds the results")
 
 

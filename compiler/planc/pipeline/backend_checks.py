@@ -18,6 +18,7 @@ from planc.pipeline.prerequisite_checks import Prerequisites
 from planc.pipeline.project_diagnostics import HostProbe, check_capabilities
 from planc.pipeline.result import PlanResult
 from planc.vocabulary import BACKENDS
+from planc_vocabulary.backend_choice import is_allowed
 
 
 def check_backends(
@@ -59,4 +60,4 @@ def check_backends(
 
 
 def _runs_on(scenario: m.Scenario, backend: str) -> bool:
-    return backend in (scenario.only_on or (backend,)) and backend not in dict(scenario.skip_on)
+    return is_allowed(backend, scenario.only_on, dict(scenario.skip_on))

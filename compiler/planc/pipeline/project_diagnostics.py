@@ -13,6 +13,7 @@ from planc.pipeline.result import PlanResult
 from planc.source import Span
 from planc.vocabulary import BACKENDS
 from planc.vocabulary.backends.plugins import plugin_backends
+from planc_vocabulary.backend_choice import is_allowed
 
 
 def code_of(name: str) -> str:
@@ -139,9 +140,7 @@ def _unknown_backend(name: str, known: list[str]) -> Diagnostic:
 
 
 def runs_on(scenario: dict[str, Any], backend: str) -> bool:
-    if scenario["only_on"] and backend not in scenario["only_on"]:
-        return False
-    return backend not in scenario["skip_on"]
+    return is_allowed(backend, scenario["only_on"], scenario["skip_on"])
 
 
 def _missing_on_host(

@@ -12,7 +12,8 @@ from planc.model.blocks import inlined
 from planc.model.project_programs import may_run_project_files
 from planc.model.scenario_facts import known_bug_of, row_details, services_of
 from planc.source.span import Span
-from planc.vocabulary import FAULTS
+from planc.vocabulary import BACKENDS, FAULTS
+from planc_vocabulary.backend_choice import ServiceForms, unable_backends
 from planc_vocabulary.faults import ON_PORT
 from planc_vocabulary.io_steps import AT_STEP
 
@@ -79,7 +80,6 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         "clusters": [plan.declaration(key).name for key in scenario.clusters]
         + [cluster.name for cluster in scenario.own_clusters],
         "services": _services(plan, scenario),
-        "stacks": sorted({each.stack for each in _clusters(plan, scenario) if each.stack}),
         "mocks": [plan.declaration(key).name for key in scenario.mocks],
         "abilities": list(scenario.capabilities),
         "needs": _needs(plan, scenario),
@@ -88,6 +88,7 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         "seed": scenario.seed if scenario.seed is not None else plan.seed,
         "only_on": list(scenario.only_on),
         "skip_on": dict(scenario.skip_on),
+        "unable_backends": _unable_backends(plan, scenario),
         "known_bug": known_bug_of(plan, scenario),
         **_explored(plan, scenario),
         **_row_tags(scenario),
@@ -95,6 +96,23 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         "parameters": _parameters(scenario),
         "cases": _cases(plan, scenario),
     }
+
+
+def _unable_backends(plan: m.Plan, scenario: m.Scenario) -> list[str]:
+    forms = (
+        ServiceForms(
+            python=each.python is not None,
+            command=each.command is not None,
+            image=each.image is not None,
+            compose=each.compose is not None,
+        )
+        for cluster in _clusters(plan, scenario)
+        for each in _services_of(plan, cluster)
+    )
+    unsimulated = BACKENDS["local"].capabilities - BACKENDS["sim"].capabilities
+    has_real_fault = any(unsimulated & set(e.capabilities) for e in builtin_faults(plan, scenario))
+    needs_processes = has_real_fault or bool(_explored(plan, scenario))
+    return sorted(unable_backends(forms, needs_processes=needs_processes))
 
 
 def _row_tags(scenario: m.Scenario) -> dict[str, list[list[str]]]:

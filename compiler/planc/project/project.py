@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from planc.errors import UsageError, suggestion
 from planc_host.platform_support import runs_in_container
 from planc_host.system_calls.paths import leaves_folder, relative_path
+from planc_vocabulary.backend_choice import candidates, offered_backends
 from planc_vocabulary.failure_rates import rate_in
 
 if TYPE_CHECKING:
@@ -36,8 +37,10 @@ class CompiledScenario:
     """The number of rows in its table, or 0 without a table."""
     system: str = ""
     """The services under test, with their programs: "api, store (redis-server)"."""
-    has_stack: bool = False
-    """Whether it starts a Compose stack."""
+    only_on: tuple[str, ...] = ()
+    skip_on: tuple[str, ...] = ()
+    unable_backends: tuple[str, ...] = ()
+    """The backends that are certain to refuse it."""
     known_bug: str = ""
     """The reason of its `xfail`."""
     has_fixed_names: bool = False
@@ -87,6 +90,17 @@ class Compiled:
     @property
     def bugs(self) -> list[str]:
         return list(dict.fromkeys(bug for plan in self.plans for bug in plan.bugs))
+
+    def first_backends(self, default: str) -> list[str]:
+        """Return the backends on which its scenarios are tried first if the user chooses none."""
+        offered = offered_backends(default, is_chosen=False)
+        first = {
+            backend
+            for plan in self.plans
+            for each in plan.scenarios
+            for backend in candidates(offered, each.only_on, each.skip_on, each.unable_backends)[:1]
+        }
+        return [each for each in offered if each in first] or [default]
 
     def require_modules(self) -> None:
         """Raise UsageError if there is nothing to run, or if two plans would share a report.
@@ -229,7 +243,9 @@ def _plan(result: Result, plan: PlanResult) -> CompiledPlan:
             needs=tuple(row["abilities"]),
             cases=len(row["cases"]),
             system=_system(row["services"]),
-            has_stack=bool(row.get("stacks")),
+            only_on=tuple(row["only_on"]),
+            skip_on=tuple(row["skip_on"]),
+            unable_backends=tuple(row["unable_backends"]),
             known_bug=row.get("known_bug", ""),
             has_fixed_names=not (row["parameters"] or rate_in(row["tags"]) or "{" in row["title"]),
             parts=tuple(row.get("parts", ())),

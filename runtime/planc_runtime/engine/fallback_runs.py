@@ -27,6 +27,8 @@ def run_with_fallback(
 ) -> tuple[ScenarioSummary, Path]:
     """Run a scenario, and return the summary and the folder of the run that decides its verdict."""
     summary, folder = run(first := TriggerFallback())
+    if summary.is_unavailable:
+        return summary, folder
     missed = first.neighbours
     lacks_fault = any(each.kind is ResultKind.FAULT_NOT_APPLIED for each in summary.reasons)
     if not (lacks_fault and missed and next_run(Finished(summary.verdict, {Doubt.MISSED_STEP}))):
@@ -54,7 +56,7 @@ def run_with_fallback(
         remarks.append(_describe(first, attempt, summary))
         if summary.verdict is _PASSED:
             passed = attempt
-        elif summary.verdict is not _INCONCLUSIVE:
+        elif summary.verdict is not _INCONCLUSIVE or summary.is_unavailable:
             break
         elif not _is_only_without_effect(summary):
             is_complete = False

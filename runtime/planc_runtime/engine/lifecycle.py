@@ -58,7 +58,7 @@ from planc_runtime.plan.scenario import bound
 from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioVerdict
-from planc_runtime.results.verdict_rule import AS_EXPECTED, JUDGED, Ending
+from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, is_judged
 
 if TYPE_CHECKING:
     from planc_runtime.engine.startup.mock_server import MockServers
@@ -137,7 +137,7 @@ class Lifecycle:
 
     def _record_abandoned(self, error: PlancError) -> None:
         summary = self.recorder.summary
-        if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
+        if is_judged(summary) and summary.verdict not in AS_EXPECTED:
             summary.remarks = list(dict.fromkeys([*summary.remarks, error.message]))
         record_error(summary, self.recorder.notes, error, self.config.declaration)
 
@@ -264,11 +264,11 @@ class Lifecycle:
 
             add_remarks(self.recorder.summary, self.topology, self.config)
         summary, names = self.recorder.summary, self.config.declaration.body.__globals__
-        if summary.verdict in JUDGED:
+        if is_judged(summary):
             has_passed = summary.verdict in AS_EXPECTED
             clusters = self.topology.clusters
             summary.remarks += describe_idle_clusters(names, clusters, has_passed=has_passed)
-        if summary.verdict in (
+        if not summary.is_unavailable and summary.verdict in (
             ScenarioVerdict.ERROR,
             ScenarioVerdict.FAILED,
             ScenarioVerdict.INCONCLUSIVE,

@@ -16,6 +16,10 @@ Progress = Callable[[dict[str, Any]], None]
 @dataclass(frozen=True, slots=True)
 class Options:
     backend: str = "sim"
+    is_backend_chosen: bool = True
+    """False if planc only tries the backend, so that its absence from this host is no error."""
+    fallbacks: tuple[str, ...] = ()
+    """The backends that the pytest plug-in tries next if this one cannot run the scenario."""
     seed: int | None = None
     """None selects the scenario's seed, else the plan's, else 0."""
     reports: Path = Path("reports")

@@ -174,7 +174,7 @@ def _repeats(
 
 
 def _is_unsettled(summary: ScenarioSummary, doubt: Doubt) -> bool:
-    return next_run(Finished(summary.verdict, {doubt})) is not None
+    return not summary.is_unavailable and next_run(Finished(summary.verdict, {doubt})) is not None
 
 
 def _may_be_overloaded(stress: FinishedRun) -> bool:
@@ -226,7 +226,7 @@ def run_alone(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -
     """Run a scenario that was called as a plain function. Raises ScenarioFailed."""
     options = Options(ignore_xfail=True)
     summary, _ = run_scenario(declaration, parameters, options, Test(declaration.function))
-    if summary.verdict is ScenarioVerdict.SKIPPED:
+    if summary.skip:
         raise NotSupported(summary.backend, summary.because)
     if summary.verdict is not ScenarioVerdict.PASSED:
         from planc_runtime.engine.summary.failure_message import ScenarioFailed

@@ -42,7 +42,7 @@ from planc_runtime.engine.summary.initial_summary import write_masked
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.engine.wiring import assemble
 from planc_runtime.engine.work_folder import WorkFolder, work_folder
-from planc_runtime.errors import CannotRun, NotSupported
+from planc_runtime.errors import BackendMissing, CannotRun, NotInstalled, NotSupported
 from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.interfaces.backend import (
     Settings,
@@ -132,7 +132,10 @@ def _run_in(
         ):
             backend.execute(settings, partial(_run_in_world, config, parameters, summary, notes))
     except BaseException as error:
-        record_error(summary, notes, error, declaration)
+        cause = error
+        if isinstance(error, BackendMissing) and not options.is_backend_chosen:
+            cause = NotInstalled(error.message, help=error.help)
+        record_error(summary, notes, cause, declaration)
         if not is_scenario_error(error):
             raise
     finally:
@@ -241,12 +244,10 @@ def _coverage_of(
     return CoverageMeasurement(declaration, folder)
 
 
-def _without_opt_in(backend: str) -> NotSupported:
-    return NotSupported(
-        backend,
-        f"run under `pytest` without `--planc-backend {backend}`, because its faults reach real "
-        "servers",
-        help="add that option, or use `planc run`",
+def _without_opt_in(backend: str) -> Excluded:
+    return Excluded(
+        f"backend {backend!r} cannot run under `pytest` without `--planc-backend {backend}`, "
+        "because its faults reach real servers"
     )
 
 

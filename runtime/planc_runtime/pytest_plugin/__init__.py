@@ -88,7 +88,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         "--planc-backend",
         default=None,
         metavar="NAME",
-        help="the backend (default: that of planc.yaml, unless it is external or kubernetes)",
+        help="the backend (default: the first of sim, local and docker that can run a scenario)",
     )
     option("--planc-seed", type=int, default=None, metavar="N", help="the seed for every scenario")
     option(

@@ -11,6 +11,7 @@ import shlex
 import traceback
 from collections.abc import Callable, Generator, Iterator
 from contextlib import chdir, contextmanager, suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -159,9 +160,23 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> object:
 def run_item(
     item: pytest.Function, declaration: ScenarioDeclaration, options: Options
 ) -> ScenarioSummary:
-    from planc_runtime.errors import PlancError
+    """Run a scenario on the backend of its options, or on the first fallback that can."""
+    from planc_runtime.pytest_plugin.backend_attempts import run_on_first_able
+
+    def run(backend: str) -> ScenarioSummary:
+        return _run_on_backend(item, declaration, _on_backend(backend, options, item, declaration))
 
     resume_collections()
+    backends = (options.backend, *options.fallbacks)
+    summary = item.stash[_SUMMARY] = run_on_first_able(backends, run, folder_of(item, options))
+    return summary
+
+
+def _run_on_backend(
+    item: pytest.Function, declaration: ScenarioDeclaration, options: Options
+) -> ScenarioSummary:
+    from planc_runtime.errors import PlancError
+
     plan = plan_of(item)
     assert plan is not None
     try:
@@ -225,9 +240,10 @@ def _naming_patches(
     )
     from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
     from planc_runtime.results.verdict_rule import Ending, set_verdict
+    from planc_vocabulary.backend_choice import is_allowed
 
     simulated = traits_of(backend).simulated
-    if backend in (declaration.only_on or [backend]) and backend not in declaration.skip_on:
+    if is_allowed(backend, declaration.only_on, declaration.skip_on):
         require_effects(simulated=simulated)
     if simulated or _FOLDER not in item.stash:
         yield
@@ -260,19 +276,18 @@ def _naming_patches(
 
 def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Options:
     from planc_runtime.engine.options import Options
-    from planc_runtime.plan.entities import uses_compose
+    from planc_runtime.pytest_plugin.backend_attempts import backends_for
 
-    session = item.config.pluginmanager.get_plugin(SESSION)
-    assert isinstance(session, Session)
-    plan = plan_of(item)
+    session, plan = _session_of(item), plan_of(item)
     assert plan is not None
     request = request_of(item.config, plan.root)
     control = request.control_for(f"{declaration.plan.source}::{test_name(item)}")
-    shares_setups = request.backend == "local" and _may_share_setup(item, declaration)
+    backend, *fallbacks = backends_for(declaration, request.backends)
     has_defect = bool(control or request.control_of or request.plant)
     is_guarded = request.backend in _NEED_OPT_IN and not has_defect
-    return Options(
-        backend=(uses_compose(declaration.clusters) and request.stack_backend) or request.backend,
+    options = Options(
+        is_backend_chosen=request.is_backend_chosen,
+        fallbacks=tuple(fallbacks),
         lacks_opt_in=request.backend in _NEED_OPT_IN and not names_backend(item.config),
         seed=request.seed,
         simulator=request.simulator,
@@ -286,9 +301,7 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
         progress=session.listener(item.nodeid),
         allow_hosts=tuple(request.allow_hosts),
         run_id=session.run_id,
-        setup_copies=session.setup_copies if shares_setups else None,
         failed_systems=session.failed_systems if is_guarded else None,
-        broken_loads=None if request.backend == "sim" else session.broken_loads,
         verdict_only=request.verdict_only,
         stop_at=request.stop_at,
         watch=request.watch,
@@ -303,6 +316,27 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
         ignore_xfail=bool(item.config.getoption("runxfail", False)),
         has_xfail_mark=item.get_closest_marker("xfail") is not None,
     )
+    return _on_backend(backend, options, item, declaration)
+
+
+def _on_backend(
+    backend: str, options: Options, item: pytest.Function, declaration: ScenarioDeclaration
+) -> Options:
+    """Return the options with a backend, and with the session's folders that it uses."""
+    session = _session_of(item)
+    shares_setups = backend == "local" and _may_share_setup(item, declaration)
+    return replace(
+        options,
+        backend=backend,
+        setup_copies=session.setup_copies if shares_setups else None,
+        broken_loads=None if backend == "sim" else session.broken_loads,
+    )
+
+
+def _session_of(item: pytest.Item) -> Session:
+    session = item.config.pluginmanager.get_plugin(SESSION)
+    assert isinstance(session, Session)
+    return session
 
 
 def _may_share_setup(item: pytest.Item, declaration: ScenarioDeclaration) -> bool:

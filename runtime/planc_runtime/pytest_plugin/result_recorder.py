@@ -235,7 +235,7 @@ def _record_death(summary: ScenarioSummary, report: pytest.TestReport) -> None:
 
 def _skip(summary: ScenarioSummary, because: str) -> None:
     summary.skip = "declared"
-    set_verdict(summary, Ending.REFUSED, because)
+    set_verdict(summary, Ending.SKIPPED, because)
 
 
 def _add_error(summary: ScenarioSummary, text: str) -> None:

@@ -65,6 +65,7 @@ from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced, dec
 from planc_runtime.results.repetition_rule import NextRun
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.session_request import TMPDIR_VARIABLE
+from planc_vocabulary.backend_choice import is_allowed
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_facts import Feature
 
@@ -457,7 +458,7 @@ def _is_allowed(item: pytest.Function) -> bool:
     declaration = declaration_of(item)
     assert declaration is not None
     backend = options_of(item, declaration).backend
-    return backend in (declaration.only_on or [backend]) and backend not in declaration.skip_on
+    return is_allowed(backend, declaration.only_on, declaration.skip_on)
 
 
 def _is_excluded(item: pytest.Item) -> bool:

@@ -258,7 +258,7 @@ class Session:
         node.workerinput[_COLLECTED] = str(path)
         self._config.add_cleanup(lambda: path.unlink(missing_ok=True))
         # Only the xdist workers will see which projects have plans, and their backends.
-        is_simulated = names_backend(self._config) and self._request.backend == "sim"
+        is_simulated = self._request.backends == ("sim",)
         if node.workerinput["workercount"] > 1 and not is_simulated:
             node.workerinput[_SHARED] = self._shared_folder
 

@@ -46,8 +46,7 @@ class SideBySide:
             return None
         if any(config.getoption(name, None) for name in _IN_SEQUENCE) or has_own_loop(config):
             return None
-        request = request_of(config)
-        if request.backend == "sim" and not (request.stack_backend and _has_stack(session)):
+        if request_of(config).backend == "sim" and all(map(_begins_on_sim, session.items)):
             self._start_lanes(session)
             return None
         from planc_runtime.pytest_plugin.scheduler import Scheduler, is_divisible, starts_cluster
@@ -112,10 +111,12 @@ def _may_overlap(session: pytest.Session) -> bool:
     return len(session.items) > 1 or any(e and Feature.OVERLAPS in e.features for e in facts)
 
 
-def _has_stack(session: pytest.Session) -> bool:
-    from planc_runtime.plan.entities import uses_compose
+def _begins_on_sim(item: pytest.Item) -> bool:
+    """Return whether a test is no scenario, or one that is tried on the simulator first."""
+    from planc_runtime.pytest_plugin.backend_attempts import backends_for
 
-    return any(uses_compose(e.clusters) for e in map(declaration_of, session.items) if e)
+    declaration, offered = declaration_of(item), request_of(item.config).backends
+    return declaration is None or backends_for(declaration, offered)[0] == "sim"
 
 
 def _is_traced() -> bool:

@@ -224,8 +224,12 @@ def _run(item: pytest.Function, guard: HostGuard, output: IO[str]) -> str | None
     guard.confine_to((folder, *private_paths(folder)))
     # pytest's filters decide which warnings of a node are errors, and which reach its log.
     with catch_warnings_for_item(item.config, item.ihook, "runtest", item):
-        ending = run_capturing(item, replace(options, seat=_NO_SEAT), output)
-    return None if ending.error or ending.is_interrupted else ending.output
+        ending = run_capturing(item, replace(options, seat=_NO_SEAT, fallbacks=()), output)
+    if ending.error or ending.is_interrupted:
+        return None
+    # Only the session's own process may start real servers.
+    needs_fallback = options.fallbacks and ScenarioSummary.read(folder).is_unavailable
+    return None if needs_fallback else ending.output
 
 
 def _discard(item: pytest.Function) -> None:

@@ -20,7 +20,8 @@ _CONTENTION = 0.25
 
 def lack_of_cpu(summary: ScenarioSummary, cpu_wait: float, *, had_idle_time: bool = False) -> str:
     """Return the lack of CPU time that may explain a result, or "" if the result stands."""
-    if not next_run(Finished(summary.verdict, {Doubt.STARVED}, _is_inexcusable(summary))):
+    finished = Finished(summary.verdict, {Doubt.STARVED}, _is_inexcusable(summary))
+    if summary.is_unavailable or not next_run(finished):
         return ""
     # The waits of all threads add up, so many brief ones reach any share on a half idle host.
     is_starved = cpu_wait > STARVED_SHARE and not had_idle_time

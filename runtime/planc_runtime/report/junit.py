@@ -3,9 +3,8 @@
 The schema allows properties only on a suite. A scenario's properties are therefore prefixed with
 its name ("test_x.line"), and are repeated in its system-out, which build servers display.
 `inconclusive` is a failure of its own type, because it must never let a build pass.
-A skip for a missing program or capability has the type `unavailable`, and a known bug is a skip
-of the type `xfailed`. A scenario with titled parts has a case for each part, and one of its own
-only for a result that no part has, so that each failure is counted once.
+A known bug is a skip of the type `xfailed`. A scenario with titled parts has a case for each part,
+and one of its own only for a result that no part has, so that each failure is counted once.
 """
 
 from __future__ import annotations

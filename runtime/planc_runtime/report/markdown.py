@@ -230,7 +230,7 @@ def _row(scenario: ScenarioReport) -> str:
     caveats = (each for each in summary.caveats if not summary.is_routine(each))
     cells = [
         f"{SIGN[summary.verdict]} {summary.verdict}"
-        + (" (unavailable)" if summary.skip == "unavailable" else ""),
+        + (" (unavailable)" if summary.is_unavailable else ""),
         escape(summary.title),
         escape(f"{summary.backend}, {summary.seed}"),
         seconds(summary.wall),

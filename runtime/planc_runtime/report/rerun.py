@@ -173,7 +173,7 @@ def as_scenario(result: CarriedResult, plan_folder: Path) -> ScenarioReport:
     if is_stale(result):
         for part in summary.parts:
             part.line = ""  # Such a part did not run.
-        set_verdict(summary, Ending.REFUSED, note)
+        set_verdict(summary, Ending.SKIPPED, note)
     return ScenarioReport(summary, plan_folder / SCENARIOS / result.name)
 
 

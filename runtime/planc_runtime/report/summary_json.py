@@ -43,7 +43,7 @@ def run_summary(
         verdict=DID_NOT_RUN if run.never_began else run.verdict,
         because=run.never_began,
         counts={verdict.value: number for verdict, number in sorted(run.counts.items())},
-        unavailable=sum(each.summary.skip == "unavailable" for each in run.scenarios),
+        unavailable=sum(each.summary.is_unavailable for each in run.scenarios),
         plans=[_plan_entry(run, plan) for plan in run.current],
         did_not_run=list(run.did_not_run),
         phases=list(run.phases),

@@ -23,6 +23,8 @@ class Explanation:
 
 def explain_verdict(summary: ScenarioSummary) -> Explanation:
     """Explain a scenario's verdict, as far as the stories of its failures do not."""
+    if summary.is_unavailable:
+        return Explanation("", "nothing: it could not run here", summary.because)
     match summary.verdict:
         case ScenarioVerdict.PASSED:
             return _passed(summary)

@@ -61,9 +61,9 @@ def _as_scenario(part: PartSummary, whole: ScenarioSummary) -> ScenarioSummary:
         }
     )
     if not part.line:
-        is_skipped = whole.verdict is ScenarioVerdict.SKIPPED
+        is_skipped = whole.verdict is ScenarioVerdict.SKIPPED or whole.is_unavailable
         because = whole.because if is_skipped else "the scenario ended before it"
-        set_verdict(summary, Ending.REFUSED, because)
+        set_verdict(summary, Ending.SKIPPED, because)
     elif part.is_judged and whole.verdict is not ScenarioVerdict.INTERRUPTED:
         doubts = part.doubts if part.has_ended else ["the scenario ended before this part did"]
         set_verdict(summary, Ending.INCOMPLETE if doubts else Ending.COMPLETED, "; ".join(doubts))

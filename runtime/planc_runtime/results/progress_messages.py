@@ -154,6 +154,7 @@ class ScenarioResult:
     """The verdict, title and seconds of each titled part."""
     failures: int = 0
     """The number of distinct failures, which an interrupted run may have too."""
+    backend: str = ""
 
     @classmethod
     def of(cls, node_id: str, summary: ScenarioSummary, folder: str) -> ScenarioResult:
@@ -188,11 +189,17 @@ class ScenarioResult:
                 for each in part_results(summary)
             ),
             failures=summary.failure_count,
+            backend=summary.backend,
         )
 
     @property
     def unavailable(self) -> bool:
-        return self.verdict == "skipped" and self.skip == "unavailable"
+        return self.skip == "unavailable"
+
+    @property
+    def has_run(self) -> bool:
+        """False if it was skipped, or if its backend could not run it."""
+        return self.verdict != "skipped" and not self.unavailable
 
     @property
     def ok(self) -> bool:

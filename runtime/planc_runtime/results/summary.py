@@ -330,7 +330,7 @@ class ScenarioSummary(Record):
     added: dict[Added, int] = Field(default_factory=dict)
     """The requests that planc sent besides the loads and steps of the plan."""
     skip: Literal["declared", "unavailable"] | None = None
-    """Why it was skipped: the project excludes it, or a program or capability is missing."""
+    """Why it did not run: the project excludes it, or a program or capability is missing."""
     known_bug: str = ""
     """The reason why the scenario is expected to fail, whatever its verdict is."""
     earlier_attempts: list[str] = Field(default_factory=list)
@@ -462,6 +462,11 @@ class ScenarioSummary(Record):
                 mark = f"{each.line}: `{each.text}`: {each.known_bug}"
                 shown[mark] = shown.get(mark, False) or each.result is Result.XFAILED
         return shown
+
+    @property
+    def is_unavailable(self) -> bool:
+        """Whether its backend could not run it, for lack of a program or a capability."""
+        return self.skip == "unavailable"
 
     @property
     def fails_any_run(self) -> bool:

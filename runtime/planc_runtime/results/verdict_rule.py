@@ -28,10 +28,12 @@ class Ending(Enum):
     """A step failed, or the nodes exceeded the run's budget."""
     INCOMPLETE = auto()
     """It ended before it had the evidence for a pass, as after `abort when`."""
+    SKIPPED = auto()
+    """The plan excludes the backend, or pytest skipped it."""
     UNSUPPORTED = auto()
-    """It needs a program or a capability that is missing, or the plan excludes the backend."""
+    """It needs a program or a capability that is missing."""
     REFUSED = auto()
-    """pytest skipped it, or the backend denied the nodes a feature that they asked for."""
+    """The backend denied the nodes a feature that they asked for."""
     ERROR = auto()
     INTERRUPTED = auto()
     EXPECTED_FAILURE = auto()
@@ -43,13 +45,14 @@ class Ending(Enum):
 AS_EXPECTED = (ScenarioVerdict.PASSED, ScenarioVerdict.XFAILED)
 """The verdicts of a run that did what its plan says."""
 JUDGED = (*AS_EXPECTED, ScenarioVerdict.INCONCLUSIVE, ScenarioVerdict.FAILED)
-"""The verdicts that say something about the system under test."""
+"""The verdicts that say something about the system under test, if the backend could run it."""
 _WHATEVER_THE_RESULTS = {
     # A process that is killed leaves this verdict behind, so it must not be a pass.
     Ending.UNDECIDED: ScenarioVerdict.INTERRUPTED,
     Ending.INTERRUPTED: ScenarioVerdict.INTERRUPTED,
+    Ending.SKIPPED: ScenarioVerdict.SKIPPED,
     # The nodes' behaviour after a refusal or an error is not representative.
-    Ending.REFUSED: ScenarioVerdict.SKIPPED,
+    Ending.REFUSED: ScenarioVerdict.INCONCLUSIVE,
     Ending.ERROR: ScenarioVerdict.ERROR,
     Ending.FAILED_STEP: ScenarioVerdict.FAILED,
     Ending.EXPECTED_FAILURE: ScenarioVerdict.XFAILED,
@@ -69,12 +72,16 @@ def verdict_of(
         return _WHATEVER_THE_RESULTS[ending]
     if Result.FAILED in results:
         return ScenarioVerdict.FAILED
-    if ending is Ending.UNSUPPORTED:
-        return ScenarioVerdict.SKIPPED
     has_reason = any(each.kind not in tolerated for each in reasons)
-    if ending is Ending.INCOMPLETE or Result.INCONCLUSIVE in results or has_reason:
+    is_cut_short = ending in (Ending.INCOMPLETE, Ending.UNSUPPORTED)
+    if is_cut_short or Result.INCONCLUSIVE in results or has_reason:
         return ScenarioVerdict.INCONCLUSIVE
     return ScenarioVerdict.XFAILED if Result.XFAILED in results else ScenarioVerdict.PASSED
+
+
+def is_judged(summary: ScenarioSummary) -> bool:
+    """Return whether the verdict of a run says something about the system under test."""
+    return summary.verdict in JUDGED and not summary.is_unavailable
 
 
 def set_verdict(

@@ -23,7 +23,6 @@ GUIDE = {
 }
 ENDINGS = {f"exit {status}": status for status in (0, 1, 2, 3, 4, 5, 126, 127, 255)}
 ENDINGS |= {"kill -KILL $$": 137, "kill -TERM $$": 143}
-GATE = "--fail-on-unavailable"
 
 
 def stub(folder: Path, ending: str) -> dict[str, str]:
@@ -52,7 +51,6 @@ def test_the_action_excuses_only_inconclusive_runs(tmp_path: Path, inconclusive:
         verdict = {0: "passed", 3: "inconclusive", 4: "skipped"}.get(status, "failed")
         assert (step.status, step.outputs["status"]) == (0 if excused else status, verdict)
         assert ("::warning" in step.out) == excused
-        assert GATE in arguments(tmp_path)
 
 
 def test_the_action_runs_a_shard_and_merges_the_downloads(tmp_path: Path) -> None:
@@ -75,19 +73,15 @@ def test_the_action_puts_the_coverage_table_into_its_comment(tmp_path: Path) -> 
 
 
 def test_the_action_reads_inputs_of_several_lines(tmp_path: Path) -> None:
-    inputs = {"paths": "plans/a\nplans/b\n", "arguments": "-x\n--seed 3\n", "unavailable": "pass"}
+    inputs = {"paths": "plans/a\nplans/b\n", "arguments": "-x\n--seed 3\n"}
     assert Action(tmp_path, tmp_path, inputs, stub(tmp_path, "exit 0")).run("run").status == 0
     assert {"plans/a", "plans/b", "-x", "--seed"} <= set(arguments(tmp_path))
-    assert GATE not in arguments(tmp_path)
 
 
 def test_the_template_passes_every_status_on(tmp_path: Path) -> None:
     for ending, status in ENDINGS.items():
         done = run_job("planc:run", tmp_path, **stub(tmp_path, ending))
         assert as_shell(done.returncode) == status
-        assert GATE in arguments(tmp_path)
-    run_job("planc:run", tmp_path, **stub(tmp_path, "exit 0"), PLANC_UNAVAILABLE="pass")
-    assert GATE not in arguments(tmp_path)
 
 
 def test_the_recipes_of_the_guide_pass_every_status_on(tmp_path: Path) -> None:
@@ -101,7 +95,6 @@ def test_the_recipes_of_the_guide_pass_every_status_on(tmp_path: Path) -> None:
             given = environment(**stub(tmp_path, ending))
             done = subprocess.run(["bash", "-ec", line], env=given, check=False)
             assert as_shell(done.returncode) == status
-            assert GATE in arguments(tmp_path)
 
 
 @pytest.mark.parametrize("recipe", [GITLAB, GUIDE[".gitlab-ci.yml"]], ids=["template", "guide"])

@@ -39,7 +39,7 @@ def test_every_statement_of_the_reference_is_executed(tmp_path: Path) -> None:
     problems = {
         each["title"]: (each["verdict"], each["because"], each["not_reached"])
         for each in found
-        if each["verdict"] in ("error", "skipped", "interrupted") or each["not_reached"]
+        if each["verdict"] in ("error", "interrupted") or each["skip"] or each["not_reached"]
     }
     assert problems == {}
 

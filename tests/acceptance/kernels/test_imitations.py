@@ -22,7 +22,7 @@ pytestmark = pytest.mark.system
 HERE = Path(__file__).parent
 DESKTOP = ("NO_DESTROY",)
 WSL = ("NO_DESTROY", "NO_BRIDGE", "NO_FWD")
-RUN = (sys.executable, "-m", "planc", "run", "--on", "local", "--fail-on-unavailable", "-k")
+RUN = (sys.executable, "-m", "planc", "run", "--on", "local", "-k")
 
 
 @pytest.fixture(scope="module")

@@ -99,6 +99,6 @@ def test_an_application_connects(
 
     done = launch.planc("run", "p.plan", cwd=tmp_path, timeout=600)
 
-    if done.returncode == 4:
+    if " could not run)" in done.stdout:
         pytest.skip(done.stdout)
     assert done.returncode == 0, done.stdout + done.stderr

@@ -75,7 +75,7 @@ def run(
     (project / "damage.py").write_text(DAMAGE)
     (project / "p.plan").write_text(PLAN.format(library=library, body=body, setting=setting))
     done = launch.planc("run", "p.plan", cwd=project, timeout=900)
-    if done.returncode == 4:
+    if " could not run)" in done.stdout:
         pytest.skip(done.stdout)
     return done
 

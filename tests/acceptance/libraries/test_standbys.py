@@ -55,7 +55,7 @@ def test_only_a_workload_that_names_the_standby_reads_it(tmp_path: Path, library
 
     done = launch.planc("run", "p.plan", cwd=tmp_path, timeout=600)
 
-    if done.returncode == 4:
+    if " could not run)" in done.stdout:
         pytest.skip(done.stdout)
     assert done.returncode in (0, 3), done.stdout + done.stderr
     [history] = tmp_path.glob("reports/*/scenarios/*/history.jsonl")

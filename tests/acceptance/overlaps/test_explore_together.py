@@ -101,7 +101,7 @@ def explore(folder, mode, block, product="sqlite", *, arguments=("run",), plan=P
     (folder / "plans/office.plan").write_text(plan % values)
     done = launch.planc(*arguments, cwd=folder)
     print(done.stdout, done.stderr)
-    if done.returncode == 4:
+    if " could not run)" in done.stdout:
         pytest.skip(done.stdout)
     path = max(folder.glob("reports/*/scenarios/*/summary.json"), key=lambda e: e.stat().st_mtime)
     return ScenarioSummary.find(path.parent)

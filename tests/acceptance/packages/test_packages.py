@@ -52,12 +52,12 @@ def test_a_package_runs_or_is_skipped(tmp_path: Path, package: str) -> None:
     (tmp_path / "planc.yaml").touch()
     plan = tmp_path / "trial.plan"
     plan.write_text(plan.read_text().replace("TRIAL", f"try_{package}"))
-    done = planc(tmp_path, "run", "trial.plan")
+    done = planc(tmp_path, "run", "trial.plan", "--on", "sim")
     if package in SKIPPED:
         summary = ScenarioSummary.read(
             next(tmp_path.glob("reports/*/scenarios/*/summary.json")).parent
         )
-        assert (summary.verdict, "--on local" in summary.because) == ("skipped", True), done.stdout
+        assert (summary.skip, "--on local" in summary.because) == ("unavailable", True), done.stdout
     else:
         assert (done.returncode, "1 passed" in done.stdout) == (0, True), done.stdout + done.stderr
 

@@ -123,7 +123,7 @@ def verdicts(folder: Path, system: str, scenarios: list[str]) -> tuple[list[str]
     ]
     done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=1200)
     found = [json.loads(each.read_text()) for each in folder.glob("**/scenarios/*/summary.json")]
-    if found and all(each["verdict"] == "skipped" for each in found):
+    if found and all(each["skip"] for each in found):
         pytest.skip(found[0]["because"])
     return [each["verdict"] for each in found], done.stdout + done.stderr
 

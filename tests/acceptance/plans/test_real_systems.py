@@ -132,7 +132,7 @@ def run(plan: str, scenario: str, reports: Path, *more: str, on: str = "local") 
     done = launch.planc(*command, cwd=ROOT, timeout=300)
     found = [json.loads(path.read_text()) for path in reports.glob("**/scenarios/*/summary.json")]
     assert len(found) == 1, done.stdout + done.stderr
-    if found[0]["verdict"] == "skipped":
+    if found[0]["skip"]:
         pytest.skip(found[0]["because"])
     require_no_contradiction(reports)
     summary: dict[str, Any] = found[0]

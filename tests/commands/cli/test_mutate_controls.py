@@ -120,6 +120,6 @@ def test_a_campaign_that_tests_nothing_is_not_clean(register, planc, monkeypatch
     untested = planc("mutate", "--controls", "--on", "local", "-k", "untested")
 
     assert gated.status == 1, gated.out + gated.err
-    assert "the gate `unavailable-rate` was missed: 1 of 2 skipped" in gated.out
+    assert "the gate `unavailable-rate` was missed: 1 of 2 did not run" in gated.out
     assert untested.status == 3
     assert "no control was applied to any scenario" in untested.out

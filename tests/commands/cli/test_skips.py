@@ -1,4 +1,4 @@
-"""Skips that a plan declares, skips for something that is missing, and the gate on the latter."""
+"""Skips that a plan declares, scenarios that cannot run, and the gate on the latter."""
 
 from __future__ import annotations
 
@@ -26,33 +26,72 @@ scenario "needs a process" {
 
 
 @pytest.mark.process
-def test_only_undeclared_skips_fail_the_gate(project: Path, planc: Planc) -> None:
+def test_a_scenario_that_the_chosen_backend_cannot_run_is_inconclusive(
+    project: Path, planc: Planc
+) -> None:
     (project / "plans/small.plan").write_text(PLAN)
-    done = planc("run", "--fail-on-unavailable")
-    assert done.status == 1
-    assert "1 passed, 2 skipped (1 unavailable)" in done.out
-    assert "1 of 2 skipped for a missing program or capability" in done.out
+    checked = planc("check", "--on", "sim")
+    assert 'needed by "needs a process"' in checked.out + checked.err
 
+    done = planc("run", "--on", "sim")
+
+    assert done.status == 3
+    assert "1 inconclusive (1 could not run), 1 passed, 1 skipped" in done.out
+    assert "backend 'sim' cannot run the program" in done.out
+    assert '`skip on sim "reason"`' in done.out
     reports = project / "reports"
     summary = json.loads((reports / "summary.json").read_text())
     skips = {each["title"]: each["skip"] for each in summary["plans"][0]["scenarios"]}
     assert skips == {"runs": None, "declared": "declared", "needs a process": "unavailable"}
-    assert [gate["verdict"] for gate in summary["gates"]] == ["failed"]
-    cases = etree.parse(reports / "small/junit.xml").findall(".//testcase[skipped]")
-    kinds = {case.get("name"): case.find("skipped").get("type") for case in cases}
-    assert kinds == {"declared": "skipped", "needs a process": "unavailable"}
+    assert summary["verdict"] == "inconclusive"
+    cases = etree.parse(reports / "small/junit.xml").findall(".//testcase")
+    kinds = {
+        case.get("name"): [each.get("type") for each in case.xpath("skipped|failure")]
+        for case in cases
+    }
+    assert kinds == {"runs": [], "declared": ["skipped"], "needs a process": ["inconclusive"]}
     assert (reports / "summary.md").read_text().count("(unavailable)") == 1
     for name in ("summary.json", "run.json", "small/summary.json"):
         assert json.loads((reports / name).read_text())["version"] == 1
 
-    assert planc("run", "--fail-on-unavailable", "-k", "declared").status == 4
+    assert planc("run", "--on", "sim", "-k", "declared").status == 4
 
 
 @pytest.mark.process
-def test_a_new_project_has_the_gate(project: Path, planc: Planc) -> None:
-    planc("init", "new")
-    (project / "new/plans/first.plan").write_text(PLAN)
-    assert planc("run", "new/plans").status == 1
+@pytest.mark.parametrize(
+    ("gate", "selection", "status"),
+    [
+        ("unavailable-rate: 0%", "runs or needs", 1),
+        ("unavailable-rate: 50%", "runs or needs", 0),
+        ("unavailable-rate: 100%", "needs", 4),
+        ("total-success-rate: 50%\n  total-inconclusive-rate: 100%", "runs or needs", 3),
+    ],
+)
+def test_only_its_own_gate_tolerates_a_scenario_that_could_not_run(
+    project: Path, planc: Planc, gate: str, selection: str, status: int
+) -> None:
+    (project / "plans/small.plan").write_text(PLAN)
+    (project / "planc.yaml").write_text(f"gates:\n  {gate}\n")
+    assert planc("run", "--on", "sim", "-k", selection).status == status
+
+
+@pytest.mark.process
+def test_a_job_with_an_unknown_option_is_merged_and_continued(project: Path, planc: Planc) -> None:
+    (project / "plans/small.plan").write_text(PLAN)
+    planc("run", "--on", "sim", "--reports", "job")
+    manifest = json.loads((project / "job/run.json").read_text())
+    manifest["job"]["conditions"]["fail_on_unavailable"] = True
+    (project / "job/run.json").write_text(json.dumps(manifest))
+
+    assert planc("run", "--merge", "job").status == 3
+    assert planc("run", "--lf", "--reports", "job").status == 3
+
+
+@pytest.mark.process
+def test_mutate_is_inconclusive_if_a_scenario_could_not_run(project: Path, planc: Planc) -> None:
+    (project / "plans/small.plan").write_text(PLAN)
+    done = planc("mutate", "--on", "sim")
+    assert (done.status, "cannot run the program" in done.out) == (3, True), done.out
 
 
 def test_a_skip_does_not_hide_an_earlier_failure(project: Path) -> None:
@@ -66,4 +105,4 @@ def test_a_skip_does_not_hide_an_earlier_failure(project: Path) -> None:
       python "skipping:skip"() }
     """
     found = [(each.verdict.value, each.skip) for each in ran(project, text)]
-    assert found == [("failed", None), ("skipped", "unavailable")]
+    assert found == [("failed", None), ("inconclusive", "unavailable")]

@@ -48,8 +48,8 @@ def run(folder: Path, declarations: str, steps: list[str], backend: str) -> None
     (folder / "planc.yaml").write_text(f"backend: {backend}\n")
     env = {**os.environ, "PYTHONPATH": str(Path(__file__).parent)}
     done = launch.planc("run", "stores.plan", cwd=folder, env=env, timeout=600)
-    assert done.returncode == 0, done.stdout + done.stderr
-    if "1 skipped" in done.stdout:
+    if " could not run)" in done.stdout:
         import pytest
 
         pytest.skip(done.stdout)
+    assert done.returncode == 0, done.stdout + done.stderr

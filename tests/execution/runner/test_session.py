@@ -217,7 +217,7 @@ def test_every_field_reaches_the_plug_in(tmp_path: Path) -> None:
         "simulator": 1, "plant": "bug", "control": "x", "control_of": ["a.plan::test_a=y"],
         "repeat": 3, "stretch": 1.5, "coverage": True, "new_baseline": True, "phase": 2,
         "phase_tags": "slow", "render_reports": False, "direct": True, "progress": "-",
-        "watchdog_fd": 9, "lock_fd": 8, "stack_backend": "local", "stop_at": 12,
+        "watchdog_fd": 9, "lock_fd": 8, "is_backend_chosen": False, "stop_at": 12,
         "allow_hosts": ["127.0.0.1:1"], "points": "points.json", "watch": 7.5,
         "skip_known_bugs": True, "shard": [1, 2], "index": {}, "run_id": "run", "hold_fd": 7,
         "stays_up": True, "prepared_faults": ["pause"], "side_by_side": True,

@@ -282,7 +282,7 @@ def test_faults_wait_for_a_program_that_starts_slowly(project: Path) -> None:
 def test_sim_does_not_start_the_program(project: Path) -> None:
     (project / "plans" / "idle.py").write_text("async def main(node): pass")
     [summary] = ran(project, PLAN.replace('command "sleep 1000"', 'python "idle:main"\n  mortal'))
-    assert summary.verdict == "skipped"
+    assert (summary.verdict, summary.skip) == ("inconclusive", "unavailable")
     assert summary.because == "backend 'sim' cannot run programs"
 
 

@@ -13,10 +13,7 @@ from tests.support.base_image import import_image
 from tests.support.compose_oracle import write_files
 from tests.support.docker import require_engine
 
-from planc.execution.runner.stack_backend import unavailable_stacks
-from planc.exit_status import CLEAN, FINDINGS
-from planc.project.project import Compiled, CompiledPlan, CompiledScenario
-from planc_runtime.results.progress_messages import ScenarioResult
+from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE
 from support.running_scenarios import running_files
 
 SECRETS = ("env-file-canary", "dot-env-canary", "secret-file-canary")
@@ -132,32 +129,17 @@ def test_a_stack_that_cannot_run_is_not_a_pass(
 ) -> None:
     monkeypatch.setenv("DOCKER_HOST", f"unix://{tmp_path}/no-engine")
     done = planc("run")
-    assert done.status == FINDINGS, done.out + done.err
-    assert "1 error, 1 passed" in done.out
-    assert "on sim and docker" in done.out
+    assert done.status == INCONCLUSIVE, done.out + done.err
+    assert "1 inconclusive (1 could not run), 1 passed" in done.out
     assert "no container engine" in done.out
-
-
-def test_a_stack_that_lacks_a_capability_is_counted() -> None:
-    scenarios = (
-        CompiledScenario("s", "test_s", 1, has_stack=True),
-        CompiledScenario("t", "test_t", 2),
-    )
-    compiled = Compiled((CompiledPlan("a", "a", "plans/a.plan", Path(), (), scenarios),))
-    outcomes = [
-        ScenarioResult(f"test_a.py::{test}", plan="a", verdict="skipped", skip=skip)
-        for test in ("test_s[1]", "test_t")
-        for skip in ("declared", "unavailable")
-    ]
-    assert unavailable_stacks(compiled, outcomes) == 1
 
 
 @pytest.mark.process
 @pytest.mark.nightly
-def test_a_chosen_backend_skips_a_stack_with_a_warning(planc: Planc) -> None:
+def test_a_chosen_backend_that_cannot_run_a_stack_is_not_replaced(planc: Planc) -> None:
     done = planc("run", "--on", "sim")
-    assert done.status == CLEAN, done.out + done.err
-    assert "use `--on docker`" in done.err
+    assert done.status == INCONCLUSIVE, done.out + done.err
+    assert "cannot run a Compose stack" in done.out
 
 
 @pytest.mark.system

@@ -168,25 +168,30 @@ def test_an_abort_undoes_the_faults(project: Project) -> None:
 
 
 @pytest.mark.parametrize(
-    ("statement", "message", "verdict"),
+    ("statement", "message", "skip"),
     [
-        ("crash n1", "without a hook `crash`", "skipped"),
-        ("isolate n1", "lacks the capability `partition`", "skipped"),
-        ("evict n1", "lacks the capability `evict`", "skipped"),
-        ('expect no log line matches "panic"', "cannot read the logs", "inconclusive"),
+        ("crash n1", "without a hook `crash`", "unavailable"),
+        ("isolate n1", "lacks the capability `partition`", "unavailable"),
+        ("evict n1", "lacks the capability `evict`", "unavailable"),
+        ('expect no log line matches "panic"', "cannot read the logs", None),
     ],
 )
 def test_what_needs_access_to_the_server_is_reported(
-    project: Project, capsys: pytest.CaptureFixture[str], statement: str, message: str, verdict: str
+    project: Project,
+    capsys: pytest.CaptureFixture[str],
+    statement: str,
+    message: str,
+    skip: str | None,
 ) -> None:
     project.write(f"expect ready(n1); {statement}")
     assert main(["check", "--on", "external"]) == 1
     assert message in "".join(capsys.readouterr())
-    assert project.run().verdict == verdict
+    summary = project.run()
+    assert (summary.verdict, summary.skip) == ("inconclusive", skip)
 
 
 def test_a_bug_cannot_be_planted_in_a_running_server(project: Project) -> None:
     bug = 'extend staging { plant lossy "loses writes" { env LOSSY = "1" } }'
     project.write("run registers; expect history is linearizable", bug)
     summary = project.run(plant="lossy")
-    assert (summary.verdict, "already running" in summary.because) == ("skipped", True)
+    assert (summary.skip, "already running" in summary.because) == ("unavailable", True)

@@ -74,7 +74,7 @@ def test_a_backend_that_knows_no_ports_skips_the_scenario(
 
     [result] = ran(project, PLAN.replace("FAULT", "isolate n1 on port udp"))
 
-    assert result.verdict == "skipped"
+    assert (result.verdict, result.skip) == ("inconclusive", "unavailable")
     assert "limit a fault to one port" in str(result)
 
 

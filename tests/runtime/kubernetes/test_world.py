@@ -135,7 +135,7 @@ def test_a_mock_forwards_and_a_fault_selects_the_clients(planc: Planc, project: 
         "a request is lost": "passed",
         "a response is lost": "passed",
         "a delay reaches later clients": "passed",
-        "a mock is no client": "skipped",
+        "a mock is no client": "inconclusive",
     }, outcome.output
 
 

@@ -95,4 +95,4 @@ def test_the_new_keywords_remain_names(project: Project) -> None:
 )
 def test_a_fault_of_pods_is_skipped_before_anything_starts(project: Project, fault: str) -> None:
     summary = project.run(WEB, f"{fault}; expect ready(web)")
-    assert (summary.verdict, summary.nodes) == ("skipped", [])
+    assert (summary.verdict, summary.nodes) == ("inconclusive", [])

@@ -166,7 +166,7 @@ def test_nodes_work_as_usual_and_leave_the_real_files_and_sockets_alone(folder, 
         before = contents(folder)
 
         ended = subprocess.run(
-            [sys.executable, "-m", "planc", "run", "--on", "local", "--fail-on-unavailable"],
+            [sys.executable, "-m", "planc", "run", "--on", "local"],
             cwd=root,
             capture_output=True,
             **sandboxes.as_user(user, folder),

@@ -126,7 +126,7 @@ def test_a_run_migrates_once_and_every_scenario_finds_the_result(folder, user):
     folder.chmod(0o755)
 
     ended = subprocess.run(
-        [sys.executable, "-m", "planc", "run", "--fail-on-unavailable"],
+        [sys.executable, "-m", "planc", "run"],
         cwd=root,
         capture_output=True,
         **sandboxes.as_user(user, folder),

@@ -94,7 +94,7 @@ def test_the_system_resolver_gives_the_same_answers(project: Project, on: str) -
     if on == "docker":
         require_engine()
     summary = project.run(NAMES, LOOKUPS, on)
-    if summary.verdict == "skipped":
+    if summary.skip:
         pytest.skip(summary.because)
     assert summary.verdict == "passed", summary.because
 

@@ -24,9 +24,10 @@ RUNS = (
 VERDICTS = {
     Ending.COMPLETED: ["passed", "passed", "inconclusive", "inconclusive", "failed"],
     Ending.INCOMPLETE: ["inconclusive"] * 4 + ["failed"],
-    Ending.UNSUPPORTED: ["skipped"] * 4 + ["failed"],
+    Ending.SKIPPED: ["skipped"] * 5,
+    Ending.UNSUPPORTED: ["inconclusive"] * 4 + ["failed"],
     Ending.FAILED_STEP: ["failed"] * 5,
-    Ending.REFUSED: ["skipped"] * 5,
+    Ending.REFUSED: ["inconclusive"] * 5,
     Ending.ERROR: ["error"] * 5,
     Ending.UNDECIDED: ["interrupted"] * 5,
     Ending.INTERRUPTED: ["interrupted"] * 5,

@@ -133,7 +133,7 @@ workload tests on api { command "true" }
 scenario "s" { run tests }
 """
     [summary] = ran(project, text)
-    assert summary.verdict == "skipped"
+    assert (summary.verdict, summary.skip) == ("inconclusive", "unavailable")
     assert "--on local" in summary.because
 
 

@@ -63,16 +63,13 @@ def show_run(
     elif len(outcomes) > 1:
         # A log is read from its end, and the failures may be far above.
         for outcome in (each for each in outcomes if not each.ok):
-            verdicts.show_verdict(console, outcome)
+            verdicts.show_verdict(console, outcome, request.backend)
     verdicts.show_replays(console, outcomes, compiled)
     not_run = f", {', '.join(omitted)}," if omitted else ""
     print(f"{totals(outcomes)}{not_run} in {result.wall:.1f} s", end="")
-    has_stack = any(each.has_stack for plan in compiled.plans for each in plan.scenarios)
-    also = f" and {request.stack_backend}" if has_stack and request.stack_backend else ""
-    print(f" on {request.backend}{also}, {verdicts.seeds(outcomes)}")
+    print(f" on {verdicts.backends(outcomes, request.backend)}, {verdicts.seeds(outcomes)}")
     if stale := len(run.kept.keys() - {each.folder for each in outcomes}):
         print(f"note: `--lf` has neither repeated nor counted {stale} of the earlier results")
-    verdicts.show_unavailable(console, outcomes, request.backend)
     if transcript.verbose and result.progress.time.runs:
         print(sanitize(f"time:   {describe_time(result.progress.time, result.wall)}"))
     print(f"report: {display_path(reports / 'index.html')}")

@@ -29,8 +29,10 @@ _MAX_ANNOUNCED = 3
 
 
 class Transcript:
-    def __init__(self, reports: Path, *, verbose: bool = False, repeats: bool = False) -> None:
-        self._reports, self._repeats = reports, repeats
+    def __init__(
+        self, reports: Path, *, backend: str = "sim", verbose: bool = False, repeats: bool = False
+    ) -> None:
+        self._reports, self._backend, self._repeats = reports, backend, repeats
         self.verbose = verbose
         self._announced: dict[str, dict[tuple[str, str], CheckFailed]] = defaultdict(dict)
         self._listed: set[tuple[str, str]] = set()
@@ -72,7 +74,7 @@ class Transcript:
         """Print the verdict of a run, with its failure if that is known and new."""
         self._listed.add((outcome.folder, outcome.verdict))
         self._has_gap = False
-        show_verdict(self.console, outcome, number)
+        show_verdict(self.console, outcome, self._backend, number)
         show_parts(self.console, outcome, len(number) + 2)
         self._withdraw(outcome)
         if outcome.verdict == "xfailed" and not self._repeats:
@@ -132,7 +134,7 @@ class Transcript:
         if self._repeats:
             # Skips and discarded runs follow the flake rates, with their counts and seeds.
             return [f"note: {each}" for each in remarks if each not in outcome.discarded_runs]
-        is_skipped = outcome.verdict == "skipped" and not outcome.unavailable
+        is_skipped = outcome.verdict == "skipped"
         return [f"skipped: {outcome.because}"] * is_skipped + [f"note: {e}" for e in remarks]
 
     def _is_reported(self, outcome: ScenarioResult) -> bool:
@@ -152,8 +154,9 @@ class Transcript:
         reason = {
             "xfailed": "it is a known bug",
             "error": "the scenario ended with an error",
-            "skipped": "the scenario cannot run here",
         }.get(outcome.verdict, "planc could not confirm it")
+        if outcome.unavailable:
+            reason = "the scenario cannot run here"
         for line in dict.fromkeys(e.line for e in self._announced.pop(outcome.id, {}).values()):
             if line not in standing:
                 text = f"  withdrawn: the failure at {line} does not count, because {reason}"

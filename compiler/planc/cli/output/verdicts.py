@@ -13,11 +13,11 @@ from planc_host.system_calls.paths import relative_path
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.failure_text import failure_lines, failures_of
 from planc_runtime.results.progress_messages import ScenarioResult
-from planc_runtime.results.run_remarks import once_each
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import Result
+from planc_vocabulary.backend_choice import offered_backends
 from planc_vocabulary.failure_rates import FailureRate, rate_in
-from planc_vocabulary.phrases import noun_for, plural
+from planc_vocabulary.phrases import join_words, noun_for, plural
 from planc_vocabulary.result_kinds import REFUSED_CALL, UNREADABLE, ResultKind
 
 if TYPE_CHECKING:
@@ -38,14 +38,18 @@ STYLE = {
 }
 
 
-def show_verdict(console: Console, outcome: ScenarioResult, number: str = "") -> None:
-    """Print the one line of a scenario. It is not wrapped, so that a search finds all of it."""
+def show_verdict(console: Console, outcome: ScenarioResult, backend: str, number: str = "") -> None:
+    """Print the one line of a scenario. It is not wrapped, so that a search finds all of it.
+
+    `backend` is that of the whole run, and the line names only another one.
+    """
     from rich.text import Text
 
     line = Text(number)
     line.append(f"{outcome.verdict:<7} ", STYLE.get(outcome.verdict, ""))
     line.append(sanitize(f"{outcome.line}  {outcome.title}"), "" if outcome.ok else "bold")
-    line.append(f" ({outcome.wall:.1f} s)", "bright_black")
+    place = f" on {outcome.backend}" if outcome.backend not in ("", backend) else ""
+    line.append(f" ({outcome.wall:.1f} s{place})", "bright_black")
     console.print(line, soft_wrap=True)
 
 
@@ -53,7 +57,7 @@ def show_parts(console: Console, outcome: ScenarioResult, indent: int) -> None:
     from rich.text import Text
 
     width = max((len(verdict) for verdict, *_ in outcome.parts), default=0)
-    if outcome.verdict != "skipped":
+    if outcome.has_run:
         for verdict, title, wall in outcome.parts:
             line = Text(" " * indent)
             line.append(f"{verdict:<{width}}  ", STYLE.get(verdict, "bright_black"))
@@ -75,22 +79,6 @@ def show_exemptions(console: Console, outcomes: Sequence[ScenarioResult]) -> Non
                 print_wrapped(
                     console, f"{each.line}  seed {each.seed}: {_first_line(text)}", 2, "yellow"
                 )
-
-
-def show_unavailable(console: Console, outcomes: Sequence[ScenarioResult], backend: str) -> None:
-    """Warn that scenarios were skipped for lack of a program or a capability.
-
-    The exit status does not show that, so such a run could be mistaken for a complete one.
-    """
-    if not (skipped := sum(each.unavailable for each in outcomes)):
-        return
-    count = f"{skipped} of {plural(len(outcomes), 'scenario')}"
-    headline = f"warning: {count} did not run on {backend}, so nothing was checked there"
-    print_wrapped(console, headline, 2, "bold yellow")
-    for reason in once_each(outcomes, lambda each: [each.because] * each.unavailable):
-        print_wrapped(console, f"  unavailable: {reason}", 4, "yellow")
-    advice = f"`planc check --on {backend}` predicts most such skips"
-    print_wrapped(console, f"  {advice}; `--fail-on-unavailable` fails such a run", 4, "yellow")
 
 
 def _first_line(text: str) -> str:
@@ -217,6 +205,12 @@ def crowding(outcomes: Sequence[ScenarioResult], at_once: int, cores: int) -> st
         "have caused delays and timeouts: replay the scenario alone, lower `-n`, or give it "
         "`tags exclusive`"
     )
+
+
+def backends(outcomes: Sequence[ScenarioResult], first: str) -> str:
+    """Return "sim and local", or the run's `first` backend if no scenario has run."""
+    used = {each.backend or first for each in outcomes if each.has_run} or {first}
+    return join_words([each for each in offered_backends(first, is_chosen=False) if each in used])
 
 
 def seeds(outcomes: Sequence[ScenarioResult]) -> str:

@@ -48,22 +48,16 @@ from planc.execution.runner.report_pipeline import RunReports, preload, report_c
 from planc.execution.runner.request import RunRequest, new_run_id
 from planc.execution.runner.result import NO_TESTS, RunResult, record_errors
 from planc.execution.runner.selection import ScenarioFilter, Selection, at_least
-from planc.execution.runner.stack_backend import (
-    default_backends,
-    unavailable_stacks,
-)
 from planc.execution.runner.stale_junit_cleanup import remove_stale_junit
-from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
+from planc.exit_status import CLEAN, FINDINGS, SKIPPED
 from planc.project.project import Compiled, Project, key_of
 from planc.project.requirements_catalogue import read_catalogue
 from planc_host import optional_parts
 from planc_host.deferred_stops import deferring_stops
-from planc_host.platform_support import with_backend
 from planc_host.report_dir_lock import ReportDir
 from planc_host.source_snapshot import SourceSnapshot
 from planc_runtime.results.quality_gate_results import GateResults, GateVerdict
 from planc_runtime.results.report_outputs import HUNTED, MEASURED_LINES, SETTING, outputs_of_run
-from planc_runtime.session_request import stack_backend_for
 
 if TYPE_CHECKING:
     import argparse
@@ -97,7 +91,8 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
     project = Project.of(paths)
     options.last_failed = _last_failed(options, project) if options.lf else None
     profile = choose(project.config, options.profile)
-    options.backend_chosen = bool(options.on or (profile and profile.backend))
+    needs_simulator = options.check_determinism or options.simulator
+    options.backend_chosen = bool(options.on or (profile and profile.backend) or needs_simulator)
     complete(options, project.config, profile)
     reject_conflicts(options)
     target = kubernetes_options.read_target(options, [options.on])
@@ -114,7 +109,7 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
         return FINDINGS
     compiled.require_modules()
     if not options.backend_chosen:
-        options.on = default_backends(compiled, options.on)[0]
+        options.on = compiled.first_backends(options.on)[0]
         reject_conflicts(options)
     if options.hold:
         optional_parts.require_live_backend(options.on)
@@ -170,8 +165,7 @@ def _last_failed(options: argparse.Namespace, project: Project) -> LastFailed | 
 
 
 def _gates(options: argparse.Namespace, project: Project) -> Gates:
-    gates = gates_of(project.config, choose(project.config, options.profile))
-    return gates.model_copy(update={"unavailable_rate": 0.0} if options.fail_on_unavailable else {})
+    return gates_of(project.config, choose(project.config, options.profile))
 
 
 def _sources(project: Project) -> SourceSnapshot:
@@ -229,7 +223,10 @@ class _Run:
     def __post_init__(self) -> None:
         self.reports = RunReports(self.directory, self.project.root)
         self.transcript = Transcript(
-            self.directory.folder, verbose=self.options.verbose, repeats=self.options.repeat > 1
+            self.directory.folder,
+            backend=self.options.on,
+            verbose=self.options.verbose,
+            repeats=self.options.repeat > 1,
         )
         self.id = new_run_id()
         remove_stale_junit(self.directory.folder, self.project.root)
@@ -248,7 +245,7 @@ class _Run:
             reports=self.directory.folder,
             lock_fd=self.directory.lock,
             backend=options.on,
-            stack_backend=None if options.backend_chosen else stack_backend_for(options.on),
+            is_backend_chosen=options.backend_chosen,
             seed=options.seed,
             simulator=options.simulator,
             plant=options.plant,
@@ -344,11 +341,10 @@ class _Run:
         if result.progress.test_errors:
             # No gate excuses a test that is not a scenario, because no rate counts it.
             status = FINDINGS
-        final = self._status_with_stacks(result, config, status)
-        further = ["the Compose scenarios did not run"] if final != status else []
+        further = []
         if inputs.not_reached and result.status == 0:
             further.append("`--lf` did not select all that the earlier run had not reached")
-        return show_exit_reason(final, self.reports.folder, gates, result, further)
+        return show_exit_reason(status, self.reports.folder, gates, result, further)
 
     def _record_job(self, result: RunResult | None, *, is_finished: bool = True) -> None:
         job = describe_job(
@@ -365,23 +361,11 @@ class _Run:
             state = "is a part of the run" if job.scenarios else "has no scenario"
             print(f"shard {number}/{count} {state}; `planc run --merge` evaluates the gates")
 
-    def _status_with_stacks(self, result: RunResult, config: Gates, status: int) -> int:
-        """Return the exit status of a run in which a Compose stack may not have been tested."""
-        skipped = unavailable_stacks(self.compiled, result.outcomes)
-        if not skipped:
-            return status
-        is_excluded = self.options.backend_chosen and stack_backend_for(self.options.on)
-        fix = f"use {with_backend('docker')}" if is_excluded else "the reasons are above"
-        sys.stdout.flush()
-        print(f"warning: Compose scenarios were skipped ({skipped}); {fix}", file=sys.stderr)
-        is_accepted = is_excluded or config.unavailable_rate is not None
-        return INCONCLUSIVE if status == CLEAN and not is_accepted else status
-
     def check_determinism(self, config: Gates) -> int:
         """Run everything twice with different hash seeds, and report the first differences."""
         from planc.execution.runner import determinism_check
 
-        # Only one gate applies: a scenario that was skipped twice was never compared.
+        # Only one gate applies: a scenario that could not run was never compared.
         config = type(config)().model_copy(update={"unavailable_rate": config.unavailable_rate})
         request = replace(self.request(), trace=True)
         differences = None
@@ -400,8 +384,7 @@ class _Run:
         if differences is not None:
             verdicts.show_differences(differences, len(result.outcomes))
         show_gates(rich_console(width=text_width()), gates)
-        gated = exit_status(config, gates.gates, inputs, CLEAN)
-        status = FINDINGS if differences or gated == FINDINGS else status
+        status = FINDINGS if differences else exit_status(config, gates.gates, inputs, status)
         further = ["the two runs differ"] if differences else []
         return show_exit_reason(status, self.reports.folder, gates, result, further)
 
@@ -546,7 +529,7 @@ def _place(
 
 
 def _backends(options: argparse.Namespace, selection: Selection) -> list[str]:
-    others = [] if options.backend_chosen else default_backends(selection.compiled, options.on)
+    others = [] if options.backend_chosen else selection.compiled.first_backends(options.on)
     return list(dict.fromkeys([options.on, *others]))
 
 

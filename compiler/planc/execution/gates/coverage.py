@@ -19,9 +19,9 @@ def plan_coverage(inputs: GateInputs, share: float) -> Gate:
     rows = named if inputs.catalogue is None else {*inputs.catalogue, *removed}
     if not rows:
         return gate("plan coverage", GateVerdict.INCONCLUSIVE, "no plan has `covers`", required)
-    ran = _rows_with(inputs, lambda verdict: verdict != "skipped")
+    ran = _rows_with(inputs, lambda _: True)
     passed = _rows_with(inputs, lambda verdict: verdict == "passed")
-    failed = _rows_with(inputs, lambda verdict: verdict not in ("passed", "skipped"))
+    failed = _rows_with(inputs, lambda verdict: verdict != "passed")
     known_bugs = _rows_with(inputs, lambda verdict: verdict == "xfailed")
     covered = (passed - failed) & (rows - set(removed))
     verdict = at_least(len(covered), len(rows), share)
@@ -41,10 +41,10 @@ def plan_coverage(inputs: GateInputs, share: float) -> Gate:
 
 
 def _rows_with(inputs: GateInputs, matches: Callable[[str], bool]) -> set[str]:
-    """Return the rows of the scenarios whose verdict matches."""
+    """Return the rows of the scenarios that ran, and whose verdict matches."""
     covers = {(plan.key, each.test): each.covers
               for plan in inputs.compiled.plans for each in plan.scenarios}  # fmt: skip
-    return {row for each in inputs.outcomes if matches(each.verdict)
+    return {row for each in inputs.outcomes if each.has_run and matches(each.verdict)
             for row in covers.get((each.plan, each.function), ())}  # fmt: skip
 
 

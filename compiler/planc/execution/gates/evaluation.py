@@ -1,8 +1,8 @@
 """Evaluator that applies all configured quality gates to a run and derives the exit status.
 
 A gate passes, fails or is inconclusive. A value that was not measured makes it inconclusive. Rates
-are shares of the scenarios that ran, so skipped scenarios do not count. Known bugs do not count
-toward a success rate.
+are shares of the scenarios that ran, so only `unavailable-rate` tolerates one that could not run.
+Known bugs do not count toward a success rate.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
 def evaluate(config: Gates, inputs: GateInputs) -> list[Gate]:
     """Return the results of the configured gates, in a fixed order."""
-    ran = [each for each in inputs.outcomes if each.verdict != "skipped"]
+    ran = [each for each in inputs.outcomes if each.has_run]
     gates = [
         _no_pass_if_incomplete(rate(ran, share, each=each), inputs.not_reached)
         for share, rate, each in (
@@ -54,7 +54,7 @@ def evaluate(config: Gates, inputs: GateInputs) -> list[Gate]:
         gates.append(_weakening(inputs.weakening, config.weakening))
     if config.unavailable_rate is not None:
         unavailable = verdict_rate_gates.unavailable(inputs.outcomes, config.unavailable_rate)
-        # New projects have only this gate, so it is omitted while it has nothing to report.
+        # As the only gate, it is omitted while it has nothing to report.
         if gates or unavailable.details:
             gates.append(unavailable)
     return gates
@@ -72,8 +72,6 @@ def exit_status(config: Gates, gates: Sequence[Gate], inputs: GateInputs, ungate
     if ungated == CLEAN and inputs.not_reached:
         # Only `--lf` with a narrower selection ends well and still leaves such scenarios.
         return INCONCLUSIVE
-    if ungated == CLEAN and {each.verdict for each in outcomes} == {"skipped"}:
-        return SKIPPED
     if ungated != CLEAN and (inputs.not_reached or all(each.ok for each in outcomes)):
         # No rate excuses a failure of the session or scenarios that did not run.
         return ungated
@@ -87,6 +85,8 @@ def exit_status(config: Gates, gates: Sequence[Gate], inputs: GateInputs, ungate
             and not _is_gated(config, each, severities.get((each.plan, each.function)))
         }
         status = FINDINGS if remaining - {"inconclusive"} else INCONCLUSIVE if remaining else CLEAN
+    if status == CLEAN and outcomes and not any(each.has_run for each in outcomes):
+        return SKIPPED
     return INCONCLUSIVE if status == CLEAN and GateVerdict.INCONCLUSIVE in verdicts else status
 
 
@@ -122,6 +122,8 @@ def _no_pass_if_incomplete(result: Gate, not_reached: Sequence[OmittedScenario])
 
 def _is_gated(config: Gates, outcome: ScenarioResult, severity: str | None) -> bool:
     """Return whether the scenario counts toward a configured rate."""
+    if outcome.unavailable:
+        return config.unavailable_rate is not None
     shares = [config.success_rate, config.total_success_rate, getattr(config, severity or "", None)]
     if outcome.verdict == "inconclusive":
         shares += [config.inconclusive_rate, config.total_inconclusive_rate]
@@ -147,11 +149,9 @@ def _severity(inputs: GateInputs, severity: str, share: float) -> Gate:
         reason += f" of severity {severity}{', and not selected' if count else ''}"
         required = f"at least {percent(share)}"
         return gate(name, GateVerdict.PASSED, "none was selected", required, [reason])
-    rate = verdict_rate_gates.success(
-        [each for each in selected if each.verdict != "skipped"], share
-    )
+    rate = verdict_rate_gates.success([each for each in selected if each.has_run], share)
     skipped = dict.fromkeys(
-        f"{each.line}  {each.title}: skipped" for each in selected if each.verdict == "skipped"
+        f"{each.line}  {each.title}: skipped" for each in selected if not each.has_run
     )
     measured = rate.measured + (f"; {len(skipped)} skipped" if skipped else "")
     details = [*rate.details, *(f"{r.line}  {r.title}: did not run" for r in missed), *skipped]

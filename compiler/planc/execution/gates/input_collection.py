@@ -27,7 +27,7 @@ class GateInputs:
     not_reached: Sequence[OmittedScenario] = ()
     """The selected scenarios that did not start before the run ended."""
     summaries: Sequence[ScenarioSummary] = ()
-    """The summaries of the scenarios that were neither skipped nor xfailed."""
+    """The summaries of the scenarios that ran, without the known bugs."""
     coverage: Coverage = field(default_factory=Coverage)
     trends: Sequence[MeasureTrend] = ()
     trends_error: str = ""
@@ -50,7 +50,7 @@ def collect_inputs(
     coverage: Coverage | None = None,
 ) -> GateInputs:
     """Read the files and commits that the configured gates need, and no others."""
-    ran = [each for each in outcomes if each.verdict not in ("skipped", "xfailed")]
+    ran = [each for each in outcomes if each.has_run and each.verdict != "xfailed"]
     folders = [reports / each.folder for each in ran if config.power is not None]
     needs_rows = config.plan_coverage is not None and catalogue is not None
     return GateInputs(

@@ -1,5 +1,4 @@
-"""Quality gates on the percentages of passed, inconclusive and unexpectedly skipped scenarios in a
-run.
+"""Quality gates on the percentages of passed, inconclusive and unavailable scenarios in a run.
 
 Nineteen scenarios that pass can hide one that never does. A rate is therefore met only if all runs
 together meet it and no single scenario provably misses it, which means that the 95 % Wilson
@@ -48,20 +47,24 @@ def inconclusive(outcomes: Sequence[ScenarioResult], share: float, *, each: bool
 
 
 def unavailable(outcomes: Sequence[ScenarioResult], share: float) -> Gate:
-    """Evaluate the share of scenarios that were skipped although their plan declares no skip."""
-    expected = [each for each in outcomes if each.verdict != "skipped" or each.unavailable]
+    """Evaluate the share of scenarios that could not run although their plan declares no skip."""
+    expected = [each for each in outcomes if each.has_run or each.unavailable]
     missing = [each for each in expected if each.unavailable]
     details = dict.fromkeys(
-        f"{each.line}  {each.title}: {' '.join(sanitize(each.because).split())}" for each in missing
+        f"{each.line}  {each.title}: {_first_line(each.because)}" for each in missing
     )
     remedy = "provide what is missing, or declare the skip with `skip on` or `only on`"
     return gate(
         "unavailable rate",
         at_least(len(expected) - len(missing), len(expected), 1 - share),
-        f"{len(missing)} of {len(expected)} skipped for a missing program or capability",
+        f"{len(missing)} of {len(expected)} did not run, for a missing program or capability",
         f"at most {percent(share)}",
         [remedy, *details] if missing else (),
     )
+
+
+def _first_line(text: str) -> str:
+    return sanitize(text).partition("\n")[0]
 
 
 def _count(outcomes: Sequence[ScenarioResult], verdict: str) -> int:

@@ -27,8 +27,8 @@ class FlakeRate:
 
 
 def flake_rates(outcomes: Iterable[ScenarioResult]) -> list[FlakeRate]:
-    """Count the runs of each scenario, excluding skipped runs."""
-    ran = [each for each in outcomes if each.verdict != "skipped"]
+    """Count the runs of each scenario, excluding those that did not take place."""
+    ran = [each for each in outcomes if each.has_run]
     return [
         FlakeRate(runs[0].line, runs[0].title, len(runs), sum(e.verdict != "passed" for e in runs))
         for runs in by_scenario(ran).values()

@@ -204,7 +204,7 @@ def totals(outcomes: Sequence[ScenarioResult]) -> str:
     """Return the number of scenarios by verdict: "1 failed, 3 passed"."""
     counts = Counter(outcome.verdict for outcome in outcomes)
     unavailable = sum(outcome.unavailable for outcome in outcomes)
-    notes = {"skipped": f" ({unavailable} unavailable)"} if unavailable else {}
+    notes = {"inconclusive": f" ({unavailable} could not run)"} if unavailable else {}
     if found := sum(each.failures for each in outcomes if each.verdict == "interrupted"):
         notes["interrupted"] = f" (after {plural(found, 'failure')})"
     return ", ".join(f"{n} {each}{notes.get(each, '')}" for each, n in sorted(counts.items()))

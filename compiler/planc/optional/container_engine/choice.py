@@ -37,7 +37,7 @@ def engine_for(
         with closing(connect(address)) as client:
             engine = describe(client, address)
     except CannotRun as error:
-        # The first backend is the command's. Scenarios for another one are skipped with a reason.
+        # The first backend is the command's. Scenarios for another one are inconclusive.
         if runs_natively(first := next(iter(backends))):
             on_missing()
             return None

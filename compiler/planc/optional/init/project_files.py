@@ -51,10 +51,6 @@ backend: {backend}
 
 # Runs ignore the conftest.py files and the pytest settings of the project's other tests.
 pytest: isolated
-
-# A run fails when a scenario is skipped because a program or a capability is missing.
-gates:
-  unavailable-rate: 0%
 """
 
 

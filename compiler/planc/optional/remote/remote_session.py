@@ -168,7 +168,7 @@ class RemoteSession:
             self._root
         ):
             replacements[f"{mirror}/"] = "/"
-        for backend in filter(None, (request.backend, request.stack_backend)):
+        for backend in request.backends:
             options = shlex.join(["--on", backend, *self._site.arguments, "--seed"])
             replacements[f" --on {backend} --seed "] = f" {options} "
         for remote, local in replacements.items():

@@ -6,14 +6,14 @@ from importlib.metadata import EntryPoint, entry_points
 
 from planc_host.platform_support import remedy, unsupported_reason
 from planc_runtime.backends.catalog import BUILT_IN, GROUP
-from planc_runtime.errors import CannotRun
+from planc_runtime.errors import BackendMissing, CannotRun
 from planc_runtime.interfaces.backend import Backend
 
 
 def find_backend(name: str) -> Backend:
     """Return the backend with this name. Raises CannotRun if there is none."""
     if reason := unsupported_reason(name):
-        raise CannotRun(reason, help=remedy(name))
+        raise BackendMissing(reason, help=remedy(name))
     if name in BUILT_IN:
         backend: Backend = BUILT_IN[name]()
         return backend

@@ -24,7 +24,7 @@ from planc_runtime.engine.state.scenario_source import is_invariant, syntax_of
 from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.interfaces.exchange import NeverWorked
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
-from planc_runtime.results.verdict_rule import AS_EXPECTED, JUDGED
+from planc_runtime.results.verdict_rule import AS_EXPECTED, is_judged
 from planc_vocabulary.faults import kinds_of
 from planc_vocabulary.scenario_facts import Feature
 
@@ -68,7 +68,7 @@ def remember_openings(
 ) -> None:
     """Note the openings that a finished run has got past, and the one that has timed out."""
     error = notes.ending_error
-    if error is None and summary.verdict not in JUDGED:
+    if error is None and not is_judged(summary):
         return
     for opening in _openings(config, parameters):
         if error is None or opening.last_line < (error.line or 0):

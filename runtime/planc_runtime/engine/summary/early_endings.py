@@ -59,7 +59,7 @@ _MISTAKES_IN_CODE = frozenset({"NameError", "ImportError", "ModuleNotFoundError"
 
 
 class Excluded(NotSupported):
-    """The plan excludes this backend."""
+    """The plan or the command leaves the scenario out on purpose."""
 
     def __init__(self, reason: str) -> None:
         super().__init__("", "")
@@ -111,13 +111,13 @@ def record_failed_clean_up(summary: ScenarioSummary) -> None:
     """Turn a pass into an error. Any other verdict keeps its cause, which came first."""
     failures = dict.fromkeys(str(each) for each in summary.clean_up if each.outcome == "failed")
     summary.reasons += [Reason(kind=ResultKind.CLEAN_UP_FAILED, text=text) for text in failures]
-    if failures and summary.verdict in (*AS_EXPECTED, ScenarioVerdict.SKIPPED):
+    if failures and (summary.verdict in AS_EXPECTED or summary.skip):
         summary.skip = None
         set_verdict(summary, Ending.ERROR, "\n".join(filter(None, (*failures, summary.because))))
 
 
 def record_skip(summary: ScenarioSummary, cause: NotSupported, because: str) -> None:
-    """Record whether the plan or a missing capability is the cause of a skip."""
+    """Record whether the plan or a missing capability keeps a scenario from running."""
     summary.skip = "declared" if isinstance(cause, Excluded) else "unavailable"
     if cause.fault:
         kind = ResultKind.FAULT_UNSUPPORTED
@@ -141,7 +141,7 @@ def _record(
         case NotSupported():
             because = refusal(error) if isinstance(error, NotInstalled) else error.message
             record_skip(summary, error, because)
-            return Ending.UNSUPPORTED, because
+            return Ending.SKIPPED if isinstance(error, Excluded) else Ending.UNSUPPORTED, because
         case OverBudget():
             violation = _over_budget(error, declaration)
             summary.expectations.insert(0, violation)

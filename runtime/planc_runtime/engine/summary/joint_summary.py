@@ -19,7 +19,7 @@ from planc_runtime.results.summary import (
     ScenarioSummary,
     ScenarioVerdict,
 )
-from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, set_verdict
+from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, is_judged, set_verdict
 from planc_vocabulary.excuses import OVERRULED_STRESS, STRESS_ERRORS, Excused
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
@@ -68,7 +68,7 @@ def join(stress: FinishedRun, declared: FinishedRun) -> ScenarioSummary:
 
 def _gains_known_bug(joint: ScenarioSummary) -> bool:
     """Return whether a known bug that only the other run has shown may change the verdict."""
-    is_open = joint.verdict in (*AS_EXPECTED, ScenarioVerdict.INCONCLUSIVE)
+    is_open = is_judged(joint) and joint.verdict is not ScenarioVerdict.FAILED
     return is_open and any(
         each.result is Result.XFAILED and each.run for each in joint.expectations
     )

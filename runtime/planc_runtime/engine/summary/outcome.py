@@ -89,9 +89,12 @@ class ScenarioOutcome:
             return
         self.observer.check_exits()
         ending: Ending = Ending.COMPLETED if notes.ending is Ending.UNDECIDED else notes.ending
-        if verdict_of([each.result for each in summary.expectations], (), ending) not in JUDGED:
+        verdict = verdict_of([each.result for each in summary.expectations], (), ending)
+        if verdict not in JUDGED:
             return
         if ending is Ending.UNSUPPORTED:
+            if verdict is not ScenarioVerdict.FAILED:
+                return
             # A later step that this backend cannot execute does not undo a failure.
             summary.remarks.append(f"the rest was skipped: {summary.because}")
             summary.skip = None

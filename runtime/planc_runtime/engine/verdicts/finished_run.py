@@ -14,7 +14,7 @@ from planc_runtime.results.summary import (
     ScenarioSummary,
     ScenarioVerdict,
 )
-from planc_runtime.results.verdict_rule import JUDGED, Ending, verdict_of
+from planc_runtime.results.verdict_rule import Ending, is_judged, verdict_of
 from planc_vocabulary.result_kinds import ResultKind
 
 _OF_TIMING = frozenset(
@@ -44,7 +44,7 @@ class FinishedRun:
 
     @property
     def has_verdict(self) -> bool:
-        return self.summary.verdict in JUDGED
+        return is_judged(self.summary)
 
     def binding_verdict(self, *, overloaded: bool) -> ScenarioVerdict:
         """Return the verdict on the results of a stress run that no declared run can overrule."""

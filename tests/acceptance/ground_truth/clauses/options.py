@@ -92,7 +92,6 @@ OPTIONS: dict[str, tuple[str, str, Callable[[Observed], object]]] = {
     "--stretch": ("-k beta", "2", lambda run: len(run.requests)),
     "--reports": ("-k gamma", "reports/other", lambda run: "reports/other/run.json" in run.files),
     "--plant": ("-k beta", "bug", lambda run: "env planted" in run.logs),
-    "--fail-on-unavailable": ("-k gamma", "", lambda run: run.status),
     "--control": ("-k beta", "error-responses", lambda run: run.scenarios[0]["workloads"]),
 }
 ELSEWHERE = {

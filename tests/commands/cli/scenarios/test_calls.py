@@ -238,5 +238,5 @@ def test_a_scenario_that_lacks_a_package_says_how_to_get_it(project, monkeypatch
     text = HEAD.replace("7000", "7000 tls") + 'scenario "sealed" { call kv.knock() }'
     (project / "plans/store.py").write_text(STORE)
     [summary] = ran(project, text)
-    assert summary.verdict.value == "skipped"
+    assert (summary.verdict, summary.skip) == ("inconclusive", "unavailable")
     assert summary.because.endswith("pip install 'planc[tls]'")

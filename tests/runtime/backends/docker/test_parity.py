@@ -17,7 +17,7 @@ from support.ordinary_user import OrdinaryUser
 
 pytestmark = pytest.mark.system
 
-RUN = [sys.executable, "-m", "planc", "run", "--fail-on-unavailable"]
+RUN = [sys.executable, "-m", "planc", "run"]
 ENTRY_POINT = """#!/bin/sh
 chown -R redis /data && chmod 700 /data && ln -sfn /data /tmp/link
 exec setpriv --reuid=999 --regid=999 --clear-groups "$@"

@@ -207,7 +207,7 @@ def test_files_and_logs_of_nodes(play: Any) -> None:
 
 def test_exec_is_a_skip_where_no_programs_run(play: Any) -> None:
     summary = play('await s.exec("ls -l")')
-    assert summary.verdict is ScenarioVerdict.SKIPPED
+    assert (summary.verdict, summary.skip) == ("inconclusive", "unavailable")
     assert summary.because == "backend 'sim' cannot run programs"
 
 

@@ -75,7 +75,7 @@ def test_a_link_fault_of_a_mock_is_skipped_if_clients_share_its_address(
 ) -> None:
     monkeypatch.setattr(SimWorld, "shares_client_address", True, raising=False)
     summary = run(project, "await s.do(planc.isolate(shop, seconds=2.0))")
-    assert summary.verdict.value == "skipped"
+    assert (summary.verdict, summary.skip) == ("inconclusive", "unavailable")
     assert "shop: it shares its address with all clients" in summary.because
 
 

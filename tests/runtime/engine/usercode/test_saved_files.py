@@ -44,4 +44,4 @@ def test_python_may_skip_a_scenario(play: Any, project: Any) -> None:
         "from unittest import SkipTest\ndef opens():\n    raise SkipTest('a browser is needed')\n"
     )
     summary = play('await s.python("browser:opens")')
-    assert (summary.verdict, summary.because) == ("skipped", "a browser is needed")
+    assert (summary.verdict, summary.because) == ("inconclusive", "a browser is needed")

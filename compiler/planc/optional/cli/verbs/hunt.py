@@ -26,7 +26,6 @@ def main(arguments: Sequence[str]) -> int:
     # These imports take a noticeable part of a short time limit, so they must count towards it.
     from planc.cli.output.diagnostics import compile_plans
     from planc.execution.runner.report_dir import display_path
-    from planc.execution.runner.stack_backend import default_backends
     from planc.optional.cli.output.hunt_progress import HuntProgress
     from planc.optional.hunt.campaign import Hunt, HuntRequest, unused_seed
     from planc.optional.hunt.corpus import Corpus
@@ -48,7 +47,7 @@ def main(arguments: Sequence[str]) -> int:
     compiled = compile_plans(project, options.paths, "full")
     if compiled is None:
         return CANNOT_RUN
-    options.on = options.on or default_backends(compiled, backend)[0]
+    options.on = options.on or compiled.first_backends(backend)[0]
     place = engine_options.place_of(options, [options.on], project.sources(compiled))
     corpus = Corpus(options.corpus) if options.corpus else None
     seed, recorded = options.seed, [each for each in arguments if each]
@@ -135,7 +134,7 @@ def _parser() -> Parser:
                   help="seed from which the schedules are generated (default: random)")  # fmt: skip
     parser.option("--plant", action=OnePlant, metavar="BUG", help="enable a planted bug")
     parser.section("execution")
-    parser.backend("the backend (default: `backend` of planc.yaml; docker for Compose)")
+    parser.backend("the backend (default: the first of sim, local and docker that fits)")
     parser.option("-n", type=whole_number(1, limits.PROCESSES), metavar="N",
                   help="concurrent runs (default: as many as the host has room for)")  # fmt: skip
     parser.allow_host()

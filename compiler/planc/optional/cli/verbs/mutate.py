@@ -20,9 +20,9 @@ from planc.cli.arguments import (
 from planc.cli.console import print_line, rich_console, text_width
 from planc.cli.output.diagnostics import compile_plans
 from planc.errors import UsageError
+from planc.execution.gates.verdict_rate_gates import unavailable
 from planc.execution.runner.report_dir import display_path, lock_exclusively, replacing
 from planc.execution.runner.request import RunRequest
-from planc.execution.runner.stack_backend import default_backends
 from planc.execution.runner.violation_classification import read_violations
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc.optional.cli.output import bug_matrix, control_matrix
@@ -37,6 +37,7 @@ from planc.optional.mutate.source.mutant_runner import REPORT_FILE, run_mutants
 from planc.project.project import Compiled, Project
 from planc_host.deferred_stops import deferring_stops
 from planc_host.platform_support import where
+from planc_runtime.results.quality_gate_results import GateVerdict
 from planc_runtime.results.report_outputs import MUTATE
 from planc_vocabulary import limits
 
@@ -62,7 +63,7 @@ def main(arguments: Sequence[str]) -> int:
     if compiled is None:
         return FINDINGS
     compiled.require_modules()
-    backends = options.on or default_backends(compiled, backends[0])
+    backends = options.on or compiled.first_backends(backends[0])
     reports = project.reports(options.reports)
     folder = reports / "mutate"
     pod = kubernetes_options.runner_pod_for(options, target, project, compiled)
@@ -93,7 +94,14 @@ def _planted_bugs(
         both = f"`--on sim,local`{where('local')}"
         print(f"{both} runs the scenarios that the simulator skips on real processes")
     _show_paths(bug_report.write(matrix, folder))
-    return FINDINGS if matrix.findings else CLEAN
+    if matrix.findings:
+        return FINDINGS
+    tolerated = project.config.gates.unavailable_rate or 0.0
+    gate = unavailable([each for row in matrix.rows for each in row.deciding_runs], tolerated)
+    if gate.verdict is not GateVerdict.FAILED:
+        return CLEAN
+    print(f"inconclusive: {gate.measured}", *gate.details, sep="\n  ")
+    return INCONCLUSIVE
 
 
 def _controls(
@@ -118,6 +126,9 @@ def _controls(
     _show_paths(control_report.write(results, folder))
     if results.findings:
         return FINDINGS
+    is_tolerated = project.config.gates.unavailable_rate is not None
+    if any(each.unavailable for each in results.scenarios) and not is_tolerated:
+        return INCONCLUSIVE
     if all(each.skipped for each in results.scenarios):
         return SKIPPED
     return INCONCLUSIVE if results.nothing_applied else CLEAN
@@ -165,7 +176,7 @@ def _parser() -> Parser:
         statuses={
             CLEAN: "every planted bug or control was detected",
             FINDINGS: "one was missed, or a scenario does not pass on the healthy system",
-            INCONCLUSIVE: "with --controls, no control could be applied",
+            INCONCLUSIVE: "a scenario could not run, or no control could be applied",
             SKIPPED: "with --controls, every scenario was skipped",
         },
     )
@@ -195,8 +206,8 @@ def _parser() -> Parser:
         "--on",
         type=_backends,
         metavar="BACKEND,...",
-        help="run each scenario on the first backend that does not skip it "
-        "(default: from planc.yaml, else sim)",
+        help="run each scenario on the first of these backends that can run it "
+        "(default: as for `planc run`)",
     )
     parser.option(
         "--seed", type=whole_number(0), help="the seed for every run (default: the plan's, else 0)"

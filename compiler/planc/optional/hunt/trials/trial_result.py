@@ -192,6 +192,9 @@ def read_trial_result(
     summary = ScenarioSummary.find(folder)
     if summary is None:
         return TrialResult("error", reason=outcome.because)
+    if outcome.unavailable:
+        # The hunt has generated the trial, so it drops what the backend cannot do.
+        outcome = replace(outcome, verdict="skipped", because=outcome.because.partition("\n")[0])
     # After an error of the backend, the nodes' behaviour is not representative.
     violations = _violations(trial, summary, plan) if outcome.verdict != "error" else ()
     undecided = [each for each in summary.expectations if each.result != "passed"]

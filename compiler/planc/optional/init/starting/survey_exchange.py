@@ -12,14 +12,13 @@ from pathlib import Path, PurePath
 from typing import Any
 
 from planc.execution.runner.session_launchers import launcher_for
-from planc.execution.runner.stack_backend import DOCKER
 
 _BUILTINS = ("range", "set", "frozenset", "bytearray", "complex")
 
 
 def session_path(path: PurePath) -> PurePath:
     """Return the path under which the session finds a file of the project."""
-    if launcher_for(DOCKER) is None:
+    if launcher_for("docker") is None:
         return path
     from planc.optional.container_engine.host_paths import in_runner
 
@@ -41,7 +40,9 @@ def dumps(value: object) -> bytes:
 def loads(data: bytes) -> Any:
     """Read a session's answer. A runner may be on a shared engine, so it can only return data."""
     return (
-        pickle.loads(data) if launcher_for(DOCKER) is None else _Unpickler(io.BytesIO(data)).load()
+        pickle.loads(data)
+        if launcher_for("docker") is None
+        else _Unpickler(io.BytesIO(data)).load()
     )
 
 

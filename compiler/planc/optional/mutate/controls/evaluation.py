@@ -32,7 +32,7 @@ def evaluate(
     healthy: ScenarioRun, controlled: Mapping[str, ScenarioRun], root: Path
 ) -> ScenarioControls:
     """Evaluate the runs in `controlled`, by control. `root` is the folder of the results."""
-    pairs = () if healthy.verdict == "skipped" else tuple(_pairs(healthy, controlled, root))
+    pairs = tuple(_pairs(healthy, controlled, root)) if healthy.has_run else ()
     return ScenarioControls(
         plan=healthy.summary.plan,
         source=healthy.summary.source,
@@ -44,6 +44,7 @@ def evaluate(
         replay=healthy.summary.replay,
         report=_report_link(healthy, root),
         pairs=pairs,
+        unavailable=healthy.summary.is_unavailable,
     )
 
 
@@ -91,7 +92,7 @@ def _health_problem(check: CheckResult, healthy: ScenarioRun) -> str:
 def _outcome(
     line: str, healthy: ScenarioRun, run: ScenarioRun, *, shared: bool
 ) -> tuple[Result, str]:
-    if run.verdict == "skipped":
+    if not run.has_run:
         return Result.NOT_APPLIED, f"the run was skipped: {run.because}"
     if run.record is None:
         return Result.INCONCLUSIVE, f"the run ended with `{run.verdict}`: {run.because}"

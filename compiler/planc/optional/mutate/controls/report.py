@@ -99,6 +99,8 @@ def _cases(scenario: ScenarioControls) -> list[TestCase]:
     case = add_case("healthy")
     if scenario.finding:
         case.add_failure_info(scenario.finding, failure_type=scenario.healthy)
+    elif scenario.unavailable:
+        case.add_failure_info(scenario.because, failure_type=scenario.healthy)
     elif scenario.skipped:
         case.add_skipped_info(scenario.because)
     elif not scenario.pairs:

@@ -82,6 +82,8 @@ class ScenarioControls:
     report: str
     pairs: tuple[Pair, ...]
     source: str = ""
+    unavailable: bool = False
+    """True if the backend could not run it."""
 
     @property
     def place(self) -> str:
@@ -89,11 +91,11 @@ class ScenarioControls:
 
     @property
     def skipped(self) -> bool:
-        return self.healthy == "skipped"
+        return self.healthy == "skipped" or self.unavailable
 
     @property
     def finding(self) -> str:
-        if self.healthy in ("passed", "skipped"):
+        if self.healthy == "passed" or self.skipped:
             return ""
         return f"{self.place} does not pass on the healthy system: {self.healthy}: {self.because}"
 
@@ -101,7 +103,7 @@ class ScenarioControls:
     def note(self) -> str:
         """The reason why the controls prove nothing about a scenario that has no finding."""
         if self.skipped:
-            return f"{self.place} was skipped: {self.because}"
+            return f"{self.place} did not run: {self.because}"
         results = {pair.result for pair in self.pairs}
         if self.finding or not results <= {Result.NO_CONTROL, Result.NOT_APPLIED}:
             return ""
@@ -114,7 +116,7 @@ class ScenarioControls:
 class Results:
     scenarios: tuple[ScenarioControls, ...]
     missed_gate: str = ""
-    """The finding if too many scenarios were skipped for a missing program or capability."""
+    """The finding if too many scenarios did not run, for a missing program or capability."""
 
     @property
     def nothing_applied(self) -> bool:

@@ -48,6 +48,10 @@ class ScenarioRun:
         return self.summary.verdict.value
 
     @property
+    def has_run(self) -> bool:
+        return self.verdict != "skipped" and not self.summary.is_unavailable
+
+    @property
     def because(self) -> str:
         return self.summary.because.partition("\n")[0]
 

@@ -77,11 +77,9 @@ class PlantedBugCampaign:
 
 
 def _skipped(compiled: Compiled, outcomes: Iterable[ScenarioResult]) -> Compiled:
-    """Return the scenarios that have a skipped case."""
+    """Return the scenarios that have a case which did not run."""
     skipped = {
-        (each.plan, each.function)
-        for each in outcomes
-        if each.verdict == "skipped" and not each.known_bug
+        (each.plan, each.function) for each in outcomes if not each.has_run and not each.known_bug
     }
     plans = (
         replace(plan, scenarios=tuple(s for s in plan.scenarios if (plan.key, s.test) in skipped))

@@ -53,7 +53,7 @@ class Row:
         """Return the result for one bug. It is caught if any case of the scenario catches it."""
         if bug not in self.claims:
             return Cell.NOT_CLAIMED
-        verdicts = {outcome.verdict for outcome in self.planted.get(bug, [])}
+        verdicts = _verdicts(self.planted.get(bug, []))
         if "failed" in verdicts:
             return Cell.CAUGHT
         if verdicts and verdicts <= {"skipped"}:
@@ -74,8 +74,14 @@ class Row:
     def healthy_verdict(self) -> str:
         """The worst verdict of the healthy run, or "not run"."""
         order = ("failed", "error", "interrupted", "inconclusive", "passed", "skipped")
-        verdicts = {outcome.verdict for outcome in self.healthy}
+        verdicts = _verdicts(self.healthy)
         return next((verdict for verdict in order if verdict in verdicts), "not run")
+
+    @property
+    def deciding_runs(self) -> list[ScenarioResult]:
+        """One healthy run of each case: that of a backend which could run it, if there was one."""
+        ranked = sorted(self.healthy, key=lambda each: (each.has_run, each.unavailable))
+        return list({each.case: each for each in ranked}.values())
 
     @property
     def known_bug(self) -> str:
@@ -86,6 +92,11 @@ class Row:
     @property
     def skipped(self) -> bool:
         return self.healthy_verdict == "skipped"
+
+
+def _verdicts(outcomes: Iterable[ScenarioResult]) -> set[str]:
+    """A backend that cannot run a scenario leaves it to the next one."""
+    return {each.verdict if each.has_run else "skipped" for each in outcomes}
 
 
 @dataclass
@@ -199,7 +210,5 @@ def build(
 
 
 def _inconclusive_reason(row: Row, bug: str) -> str:
-    reasons = [
-        o.because for o in row.planted.get(bug, []) if o.verdict not in ("passed", "skipped")
-    ]
+    reasons = [o.because for o in row.planted.get(bug, []) if o.has_run and o.verdict != "passed"]
     return reasons[0] if reasons else "it did not run"

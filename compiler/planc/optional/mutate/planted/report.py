@@ -62,7 +62,10 @@ def _case(row: Row, bug: str) -> TestCase:
     )
     case = TestCase(name, classname=row.plan, file=row.source, stdout=violations)
     result = row.cell(bug).value if bug else row.healthy_verdict
-    if result == Cell.SKIPPED or row.skipped:
+    missing = [each for each in row.healthy if each.unavailable]
+    if missing and row.skipped and not bug:
+        case.add_failure_info(missing[0].because, failure_type=missing[0].verdict)
+    elif result == Cell.SKIPPED or row.skipped:
         known = row.known_bug and f"known bug: {row.known_bug}"
         case.add_skipped_info(known or "the backend cannot run this scenario")
     elif result not in (Cell.CAUGHT, "passed"):

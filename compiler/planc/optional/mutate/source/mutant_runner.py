@@ -13,6 +13,7 @@ from planc.errors import UsageError
 from planc.execution.runner.executor import Executor
 from planc.execution.runner.request import RunRequest, new_run_id
 from planc.execution.runner.result import RunResult
+from planc.execution.runner.selection import Selection
 from planc.optional.mutate.jobs import mutant_executor
 from planc.optional.mutate.source.covered_lines import (
     CoveredLines,
@@ -30,6 +31,7 @@ from planc.optional.mutate.source.operators import Mutant, generate_mutants, sam
 from planc.optional.mutate.source.project_copies import ProjectCopies, is_inside_copy
 from planc.project.project import Compiled, CompiledPlan
 from planc_host.atomic_files import write_atomically
+from planc_runtime.results.progress_messages import ScenarioResult
 
 REPORT_FILE = "source.json"
 MIN_TIMEOUT = 60.0
@@ -83,7 +85,7 @@ def run_mutants(
 
 
 def baseline_passed(result: RunResult) -> bool:
-    return bool(result.outcomes) and all(each.ok for each in result.outcomes)
+    return bool(result.outcomes) and all(each.ok or each.unavailable for each in result.outcomes)
 
 
 @dataclass(eq=False, repr=False)
@@ -106,8 +108,9 @@ class _MutantRunner:
         that a later failure is caused by neither the copy nor chance.
         """
         healthy = self.healthy
-        if not baseline_passed(self._run_baseline(healthy, in_copy=False)):
+        if not baseline_passed(result := self._run_baseline(healthy, in_copy=False)):
             return None
+        self._leave_out([each for each in result.outcomes if each.unavailable])
         helpers = helper_files(self.compiled, healthy.root) if healthy.backend == "sim" else set()
         with self.copies.lend() as copy:
             files = files_in(read_covered_lines(self.compiled, healthy)) - helpers
@@ -162,6 +165,16 @@ class _MutantRunner:
             result = replace(result, verdict=MutantVerdict.INCONCLUSIVE, reason=reason)
         self.observer.mutant_ended(result)
         return result
+
+    def _leave_out(self, unavailable: Sequence[ScenarioResult]) -> None:
+        """Keep the scenarios that the backend cannot run from making each mutant inconclusive."""
+        if not (tests := {(each.plan, each.function) for each in unavailable}):
+            return
+        selection = Selection(self.compiled).narrowed(
+            lambda plan, e: (plan.key, e.test) not in tests
+        )
+        self.compiled = selection.compiled
+        self.healthy = replace(self.healthy, only=selection.only)
 
     def _is_host_overloaded(self, plans: Sequence[CompiledPlan]) -> bool:
         """Return whether a run without a mutant now takes more than a third of the timeout."""

@@ -21,7 +21,7 @@ from planc_runtime.backend_support.io_steps.intercepted_world import Intercepted
 from planc_runtime.backend_support.launch import node_coverage
 from planc_runtime.backend_support.node_inspection import InspectedNode
 from planc_runtime.backend_support.seat import require_host
-from planc_runtime.errors import CannotRun, NotSupported, PlancError
+from planc_runtime.errors import BackendMissing, CannotRun, NotSupported, PlancError
 from planc_runtime.interfaces.backend import (
     UNPREPARED,
     Damage,
@@ -114,7 +114,10 @@ class DockerWorld(InterceptedWorld):
     @classmethod
     async def open(cls, settings: Settings, options: DockerConfig) -> DockerWorld:
         """Connect to the engine and start the test network. Raises CannotRun if either fails."""
-        engine = EngineClient.connect()
+        try:
+            engine = EngineClient.connect()
+        except CannotRun as error:
+            raise BackendMissing(error.message, help=error.help) from None
         try:
             run_labels = Labels.new(settings.directory.absolute() / "data")
             world = cls(settings, engine, Reaper(engine, run_labels), options)
