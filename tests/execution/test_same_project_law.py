@@ -188,7 +188,6 @@ def test_pytest_gives_each_project_the_backend_settings_and_verdict_of_a_run(
     [
         ("external", "--planc-backend external"),
         ("kubernetes", "--planc-backend kubernetes"),
-        ("sim", "backend 'sim' cannot"),
     ],
 )
 def test_pytest_names_what_its_backend_skips_and_fails_if_that_is_all(tmp_path, backend, reason):

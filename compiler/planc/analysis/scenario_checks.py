@@ -290,7 +290,7 @@ class _ScenarioChecker:
                     injection.span,
                     f"no backend {qualifier} supports `{form}`{others}: it needs the capability "
                     f"`{injection.capability}`",
-                    help="the scenario will be skipped",
+                    help="the scenario will be inconclusive",
                     severity=Severity.NOTE,
                 )
                 return

@@ -105,11 +105,11 @@ class Gates(Section):
     """Thresholds that a run must meet. None disables a gate."""
 
     success_rate: Share | None = None
-    """Minimum fraction that passed, among all runs that were not skipped and for each scenario."""
+    """Minimum fraction that passed, among all runs that took place and for each scenario."""
     total_success_rate: Share | None = None
     """The same minimum, applied only to the total."""
     inconclusive_rate: Share | None = None
-    """Maximum inconclusive fraction, among all runs that were not skipped and for each scenario."""
+    """Maximum inconclusive fraction, among all runs that took place and for each scenario."""
     total_inconclusive_rate: Share | None = None
     unavailable_rate: Share | None = None
     """Maximum fraction skipped for a missing program or capability, excluding skips by the plan."""

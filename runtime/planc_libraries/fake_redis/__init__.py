@@ -15,7 +15,7 @@ from planc_runtime.interfaces.node import NodeInfo
 
 
 async def main(node: NodeInfo) -> None:
-    """Serve the port `redis`, or skip the scenario if it needs more than the stand-in models."""
+    """Serve the port `redis`, or refuse the scenario if it needs more than the stand-in models."""
     if node.index > 1 or node.params["min_replicas"]:
         refuse("simulate the replication of Redis")
     if node.params["config"].strip():

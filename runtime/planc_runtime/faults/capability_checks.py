@@ -63,6 +63,6 @@ def require_hook(kind: str, world: World, declaration: ScenarioDeclaration) -> N
 def fault_kinds_in(declaration: ScenarioDeclaration) -> list[str]:
     """Return the kinds of fault that a scenario uses, directly or through fault declarations.
 
-    They allow an unsupported scenario to be skipped before anything starts.
+    They allow an unsupported scenario to be refused before anything starts.
     """
     return [word for word in declaration.requirements.words if word in CAPABILITIES]

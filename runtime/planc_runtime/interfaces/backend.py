@@ -5,7 +5,7 @@ They are `Backend`, `World` and the optional capability protocols.
 A backend runs a scenario in a world, which holds the hosts and nodes of that scenario. Only `World`
 and `Node` are required. To offer more, a world implements a capability protocol below and also
 lists the capability in `World.capabilities`. The engine checks the list first, so a missing
-capability skips the scenario with a reason and never causes an error. The capability names are
+capability ends the scenario with a reason and never causes an error. The capability names are
 those of the compiler's tables (planc.vocabulary).
 """
 
@@ -295,7 +295,7 @@ class HasLinks(Protocol):
 
 @runtime_checkable
 class HasPortFaults(Protocol):
-    """The capability `on_port`. Without it, a scenario with a fault on one port is skipped."""
+    """The capability `on_port`. Without it, a scenario with a fault on one port is refused."""
 
     async def impair_port(self, pairs: Pairs, rule: LinkRule, ports: Ports) -> FaultHandle:
         """Apply a rule to the TCP and UDP packets of links that leave from the sender's port in

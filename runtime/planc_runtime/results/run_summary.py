@@ -71,7 +71,7 @@ class RunSummary(Record):
     """The reason why nothing ran, if nothing did."""
     counts: dict[str, int]
     unavailable: int = 0
-    """The number of skipped scenarios that lacked a program or a capability."""
+    """The number of scenarios that lacked a program or a capability."""
     plans: list[PlanEntry]
     did_not_run: list[OmittedScenario] = Field(default_factory=list)
     """The scenarios of these plans that were not selected or not reached."""

@@ -84,7 +84,7 @@ def test_a_job_with_an_unknown_option_is_merged_and_continued(project: Path, pla
     (project / "job/run.json").write_text(json.dumps(manifest))
 
     assert planc("run", "--merge", "job").status == 3
-    assert planc("run", "--lf", "--reports", "job").status == 3
+    assert planc("run", "--lf").status == 3
 
 
 @pytest.mark.process

@@ -62,7 +62,7 @@ def check(project: Path, system: str, *scenarios: list[str], backend="local", ui
     command = [sys.executable, "checks.py", backend]
     done = subprocess.run(command, cwd=project, capture_output=True, **as_user(uid, project))
     verdicts = re.findall(r"(?m)^verdict: (\w+)", done.stdout)
-    if "skipped" in verdicts:
+    if "unavailable" in verdicts:
         pytest.skip(done.stdout)
     if verdicts != ["passed"] * len(scenarios):
         pytest.fail(done.stdout + done.stderr)

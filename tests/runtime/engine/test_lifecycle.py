@@ -186,11 +186,11 @@ store = planc.cluster("store", planc.nodes(1, tool))  # tiny.plan:3
     text += "async def test_it_works(s: planc.Scenario) -> None:\n    await s.wait(0.1)\n"
     path = project.module(text, head)
     summary = project.run(path, backend="local")
-    assert summary.verdict is ScenarioVerdict.SKIPPED
+    assert (summary.verdict, summary.skip) == (ScenarioVerdict.INCONCLUSIVE, "unavailable")
     assert "service 'tool' needs 'no-such-server', which is not installed" in summary.because
     assert "pip install no-such-wheel" in summary.because
     assert "apt install no-such-package" in summary.because
-    assert project.run(path).verdict is ScenarioVerdict.SKIPPED
+    assert project.run(path).is_unavailable
     monkeypatch.setenv("PLANC_REQUIRE_SYSTEMS", "1")
     required = project.run(path, backend="local")
     assert required.verdict is ScenarioVerdict.ERROR
@@ -337,7 +337,7 @@ def test_an_unsupported_step_skips_the_scenario_and_heals_its_faults(play: Any) 
             run.at(2.0, planc.equivocate(planc.node(store, "n3")))
         """
     )
-    assert summary.verdict is ScenarioVerdict.SKIPPED
+    assert (summary.verdict, summary.skip) == (ScenarioVerdict.INCONCLUSIVE, "unavailable")
     assert "make n3 equivocate" in summary.because
     assert summary.faults[0].healed
 

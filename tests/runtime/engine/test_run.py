@@ -162,9 +162,9 @@ def test_a_node_that_dies_at_start_is_named_with_its_log(project: Any) -> None:
     assert "Traceback" not in summary.because, "it is in the log"
 
 
-def test_an_unsupported_fault_skips_the_scenario_before_anything_starts(play: Any) -> None:
+def test_an_unsupported_fault_ends_the_scenario_before_anything_starts(play: Any) -> None:
     summary = play("await s.do(planc.limit_memory(store, 1000))")
-    assert summary.verdict is ScenarioVerdict.SKIPPED
+    assert (summary.verdict, summary.skip) == (ScenarioVerdict.INCONCLUSIVE, "unavailable")
     assert summary.because == "backend 'sim' cannot limit memory"
     assert summary.duration == 0.0
 

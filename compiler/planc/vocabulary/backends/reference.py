@@ -48,7 +48,8 @@ _PAGE = """# Backends
 
 <!-- Made from compiler/planc/vocabulary/backends: python -m planc.vocabulary.backends.reference -->
 
-A backend runs the nodes of a scenario. `--on` selects it, and planc.yaml names the default.
+A backend runs the nodes of a scenario. Each scenario runs on the first of `sim`, `local` and
+`docker` that can run it, unless `--on` or a profile chooses one.
 
 {backends}
 
@@ -60,17 +61,22 @@ node, and cannot limit its memory:
 {example}```
 
 ```console
-$ planc run plans/memory.plan --on sim
+$ planc run plans/memory.plan --on sim || echo "status $?"
 ...
-1 passed, 1 skipped (1 unavailable) in 1.0 s on sim, seed 0
-warning: 1 of 2 scenarios did not run on sim, so nothing was checked there
-  unavailable: backend 'sim' cannot limit memory (in memory.plan:10)
+  inconclusive: backend 'sim' cannot limit memory
 ...
+1 inconclusive (1 could not run), 1 passed in 1.0 s on sim, seed 0
+...
+status 3
 ```
 
-A skipped scenario fails the run only with `--fail-on-unavailable` or the [gate](../gates.md#gates)
-`unavailable-rate`, which `planc init` sets. `planc check --on sim` reports such scenarios before a
+Without `--on sim`, the second scenario runs on `local`. A scenario that cannot run is inconclusive,
+unless its plan leaves the backend out with `only on` or `skip on`. The [gate](../gates.md#gates)
+`unavailable-rate` tolerates a share of such scenarios. `planc check --on sim` reports them before a
 run, and `planc doctor` shows which backends work on this host.
+
+`backend` in planc.yaml names the first backend to try: with `local`, no scenario is simulated. Any
+other than these three is the only one. A scenario is skipped if its plan leaves out all of them.
 
 Use `sim` for a Python service: it is fast, and a seed repeats a run exactly. A scenario fails there
 if its nodes exceed [their budget](../gates.md#the-budget-of-a-run), as in a livelock. Use `local`
@@ -80,9 +86,9 @@ backend](python-api.md#plug-ins).
 ## Capabilities
 
 *exact* means that the system cannot distinguish the fault from a real one. *approx.* means that
-there is [a difference](#edge-cases), and *-* that the scenario is skipped. In the statements, `T`
-stands for nodes, `D` for a duration, `S` for a string, `R` for a bandwidth, and `N` and `P` for
-numbers.
+there is [a difference](#edge-cases), and *-* that the backend cannot run the scenario. In the
+statements, `T` stands for nodes, `D` for a duration, `S` for a string, `R` for a bandwidth, and `N`
+and `P` for numbers.
 
 {capabilities}
 

@@ -67,7 +67,7 @@ SIM = Backend(
                 ),
                 "lose_unsynced": exact(
                     "content and directory entries that no sync made durable are lost",
-                    "the scenario is skipped if C code writes or syncs files directly",
+                    "the scenario cannot run if C code writes or syncs files directly",
                 ),
                 "flip_bits": exact(
                     "bits of the files are flipped at positions derived from the seed"

@@ -7,7 +7,7 @@ sleeps after a fault has made one of its calls fail, the rest of the simulation 
 nested inside that sleep.
 
 If two nodes wait at once, the first resumes only after the second. If that would hide the healing
-of its fault from the first, the scenario is skipped.
+of its fault from the first, the scenario is refused.
 """
 
 from __future__ import annotations

@@ -266,7 +266,7 @@ class SimLoop(
         self.stop()
 
     def refuse(self, error: NotSupported) -> None:
-        """End the run at once, and skip the scenario."""
+        """End the run at once, and refuse the scenario."""
         self.refused.append(error)
         self.halt(error)
 

@@ -1,7 +1,7 @@
 """Waits of a node's event loop for a socket, or for a thread that itself waits for a socket.
 
 Such a wait ends only if the network runs, so the rest of the simulation runs nested inside it.
-Nested waits end in reverse order. If that delays a node noticeably, the scenario is skipped.
+Nested waits end in reverse order. If that delays a node noticeably, the scenario is refused.
 """
 
 from __future__ import annotations

@@ -231,7 +231,7 @@ def main(backend):
     for name, test in runpy.run_path(str(Path("generated/test_checks.py").absolute())).items():
         if name.startswith("test_"):
             summary, _ = run_scenario(test.planc_scenario, {}, options, Test(name))
-            print("verdict:", summary.verdict, summary.because, summary.stacks, summary.skip)
+            print("verdict:", summary.skip or summary.verdict, summary.because, summary.stacks)
 
 
 if __name__ == "__main__":

@@ -43,7 +43,7 @@ def _lines(result: DryRun, target: Target, usage: PlanUsage, root: Path) -> Iter
     for each in usage.scenarios:
         yield f'  {each.plan.path}:{each.scenario.span.line} "{each.scenario.name}"'
         if lacking := sorted(set(each.scenario.capabilities) & _UNSUPPORTED):
-            yield f"    the scenario is skipped, because the backend lacks {', '.join(lacking)}"
+            yield f"    the scenario cannot run, because the backend lacks {', '.join(lacking)}"
         faults = [f"    line {f.span.line}: {_source(f, root)}" for f in each.faults]
         yield from dict.fromkeys(faults or ["    none"])
     yield "\npermissions:"
