@@ -17,7 +17,7 @@ PLAN = """plan "Choice"
 service program { command "sleep 100" }
 service absent {
   command "no-such-server"
-  needs   binary "no-such-server"
+  needs   no-such-server from package "no-such-package"
 }
 scenario "simulated" { expect 1 + 1 == 2 }
 scenario "declared" {
