@@ -81,10 +81,8 @@ def require_no_contradiction(folder: Path) -> None:
 
 def _audit_run(record, found):
     summary = record.summary
-    has_no_results = summary["verdict"] in ("skipped", "error", "interrupted") or summary.get(
-        "skip"
-    )
-    if has_no_results or summary["control"]:
+    has_no_results = summary["verdict"] in ("skipped", "error", "interrupted")
+    if has_no_results or summary.get("skip") or summary["control"]:
         return  # The results of a control are those of a defect that is not in the record.
     found.runs += 1
     for result, event in _passes(record):

@@ -83,7 +83,7 @@ CASES = {
         [f"crash shaky; {ENDS}"],
         "failed",
     ),
-    "excluded": ("only on local", [GOOD], "skipped"),
+    "excluded": ("only on external", [GOOD], "skipped"),
     "clean-up": (f"after scenario {{ {ENDS} }}", [LOAD], "error passed"),
 }
 

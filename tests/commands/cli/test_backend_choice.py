@@ -16,8 +16,8 @@ from .conftest import Planc
 PLAN = """plan "Choice"
 service program { command "sleep 100" }
 service absent {
-  command "no-such-server"
-  needs   no-such-server from package "no-such-package"
+  command "no_such_server"
+  needs   binary no_such_server from package "no-such-package"
 }
 scenario "simulated" { expect 1 + 1 == 2 }
 scenario "declared" {

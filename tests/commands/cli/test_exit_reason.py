@@ -84,7 +84,7 @@ def test_no_gate_excuses_an_error_in_a_fixture(
 
 
 def test_a_run_that_skips_everything_says_so(project: Path, planc: Planc) -> None:
-    (project / "plans/small.plan").write_text(PLAN.replace("  wait", "  only on local\n  wait"))
+    (project / "plans/small.plan").write_text(PLAN.replace("  wait", "  only on external\n  wait"))
 
     done = planc("run", "-k", "moment")
 

@@ -36,7 +36,7 @@ TITLES = ["this is so", "this | is *not* <so>", "this runs elsewhere"]
 
 def test_five_outputs_of_one_run_agree(project: Path, planc: Planc) -> None:
     (project / "plans/small.plan").write_text(PLAN)
-    done = planc("run")
+    done = planc("run", "--on", "sim")
     reports = project / "reports"
     output = of_json(reports)
     assert output == dict(zip(TITLES, ["passed", "failed", "skipped"], strict=True))

@@ -43,7 +43,7 @@ async def test_cases(
     await s.expect(planc.is_in(size, [3, 5]))  # tiny.plan:18
 
 
-@planc.scenario(PLAN, "elsewhere", only_on=["local"])  # tiny.plan:20
+@planc.scenario(PLAN, "elsewhere", only_on=["external"])  # tiny.plan:20
 async def test_elsewhere(s: planc.Scenario) -> None:
     await s.wait(1.0)  # tiny.plan:21
 """
@@ -138,7 +138,7 @@ def test_x_stops_at_the_first_failure(pytest_in: Run) -> None:
 
 def test_a_skip_says_why(pytest_in: Run) -> None:
     out = pytest_in("-k", "elsewhere", "-rs", code=1).stdout
-    assert "the plan runs it only on local" in out
+    assert "the plan runs it only on external" in out
     assert "test_tiny.py" in out
 
 

@@ -68,7 +68,7 @@ def test_whole_outputs(name, tmp_path, planc, monkeypatch):
     planc("init", ".")
     Path("plans/first.plan").write_text((GOLDEN / "first.plan.txt").read_text())
 
-    out = planc("run", *RUNS[name]).out
+    out = planc("run", "--on", "sim", *RUNS[name]).out
 
     out = re.sub(r"[\d.]+ s(?=\)$| on sim)", "0.0 s", out, flags=re.MULTILINE)
     assert_golden(name, re.sub(r"(?m)^(time: +).*", r"\1...", out))
