@@ -8,6 +8,10 @@ from planc_vocabulary.faults import CRASHES, FAULTS, FREEZING
 from planc_vocabulary.measures import ERROR_MEASURES
 from planc_vocabulary.scenario_facts import Facts, Feature
 
+STRESS_CLIENTS = 4
+"""The clients with which a stress run checks a property, if the workload states neither its
+`clients` nor its `operations`. One client cannot race with itself."""
+
 
 class Run(StrEnum):
     DECLARED = "declared"

@@ -1,8 +1,4 @@
-"""The warning for a declared worker that a scenario does not start.
-
-Outside `explore together`, planc does not start it unasked, because a right plan may rely on its
-absence, as the test of a backlog does.
-"""
+"""The error for a cluster that may be a worker, and that planc cannot start by itself."""
 
 from __future__ import annotations
 
@@ -12,24 +8,23 @@ from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.scenario_dependencies import dependencies_of
 from planc.analysis.symbol_tables import Symbol
-from planc.diagnostics import Severity
 from planc.model.plan import WORKER_NOT_STARTED
+
+
+def allows_idle_workers(scenario: m.Scenario) -> bool:
+    return any(each.rule == WORKER_NOT_STARTED for each in scenario.allows)
 
 
 def report_idle_worker(
     problems: DiagnosticSink, scenario: m.Scenario, worker: m.Cluster, help: str = ""
 ) -> None:
-    if all(each.rule != WORKER_NOT_STARTED for each in scenario.allows):
-        usual = (
-            f"begin the scenario with `expect ready({worker.name})`, or accept that with "
-            f'`allow {WORKER_NOT_STARTED} "REASON"`'
-        )
+    if not allows_idle_workers(scenario):
+        start = help or f"begin the scenario with `expect ready({worker.name})`"
         problems.report(
             WORKER_NOT_STARTED,
             scenario.title.span,
             f"the scenario does not start `{worker.name}`, so none of its jobs is tested",
-            help=help or usual,
-            severity=Severity.WARNING,
+            help=f'{start}, or leave it out with `allow {WORKER_NOT_STARTED} "REASON"`',
         )
 
 

@@ -12,7 +12,7 @@ from planc.analysis.alias_resolver import check_moving_names
 from planc.analysis.changed_clusters import with_dependents
 from planc.analysis.cross_service_resolver import check_selections
 from planc.analysis.expression_resolver import ExpressionResolver
-from planc.analysis.idle_workers import report_idle_worker
+from planc.analysis.idle_workers import allows_idle_workers, report_idle_worker
 from planc.analysis.image_resolver import has_configured_image
 from planc.analysis.scenario_dependencies import dependencies_of
 from planc.analysis.scenario_workers import ScenarioWorkers
@@ -186,18 +186,17 @@ class _ScenarioChecker:
         return any(isinstance(each, m.Service) and each.accepts_port(port) for each in services)
 
     def with_workers(self, clusters: list[m.Cluster]) -> list[m.Cluster]:
-        """Add the workers for an `explore together`, and report those that do not start."""
+        """Add the declared workers of some clusters, and report those that cannot start unasked."""
+        explores = any(isinstance(each, m.ExploreTogether) for each in self.items)
+        if allows_idle_workers(self.scenario) and not explores:
+            return clusters
         registry = self.resolver.names.registry
         search = ScenarioWorkers(clusters, self.file, registry, self.may_get_requests)
-        workers = search.choose()
-        if not any(isinstance(each, m.ExploreTogether) for each in self.items):
-            for worker in filter(search.is_linked, (*workers.certain, *workers.doubtful)):
-                report_idle_worker(self.problems, self.scenario, worker)
-            return clusters
+        workers = search.choose(through_mocks=explores)
         for worker in workers.doubtful:
             help = "name it in an `expect ready(...)`, and give each call an `on`"
             report_idle_worker(self.problems, self.scenario, worker, help)
-        return self.with_stacks(clusters + workers.started)
+        return self.with_stacks(clusters + workers.started) if workers.started else clusters
 
     def may_get_requests(self, cluster: m.Cluster) -> bool:
         keys = (call.client.key for call in self.calls() if call.on is None)

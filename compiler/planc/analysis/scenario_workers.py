@@ -11,9 +11,8 @@ from planc.analysis.symbol_tables import FileSymbols, Symbol
 
 
 class Workers(NamedTuple):
-    certain: list[m.Cluster]
     started: list[m.Cluster]
-    """What starts for an `explore together`: those workers, and the clusters that they need."""
+    """The workers that start, and the clusters that they need."""
     doubtful: list[m.Cluster]
     """The workers that do not start, although they need no other service."""
 
@@ -39,10 +38,13 @@ class ScenarioWorkers:
             each for each in declared if isinstance(each, m.Cluster) and not self._is_started(each)
         ]
 
-    def choose(self) -> Workers:
-        """A scenario that names a worker has chosen among them, and gets no others."""
+    def choose(self, *, through_mocks: bool) -> Workers:
+        """A scenario that names a worker has chosen among them, and gets no others.
+
+        With `through_mocks`, a worker also belongs to the clusters to which its mocks forward.
+        """
         if any(each.depends and self._is_portless(each) for each in self._started):
-            return Workers([], [], [])
+            return Workers([], [])
         dependents = list(filter(self._needs_started, self._idle))
         workers = list(filter(self._is_worker, dependents))
         services = [each for each in dependents if each not in workers and self._has_ports(each)]
@@ -54,18 +56,17 @@ class ScenarioWorkers:
             if needed not in workers
         }
         found: dict[str, m.Cluster] = {}
-        certain, doubtful = [], []
-        for worker in workers:
+        doubtful = []
+        for worker in workers if through_mocks else filter(self._is_linked, workers):
             further = {e.key: e for e in self._with_needs(worker) if not self._is_started(e)}
             listening = filter(self._has_ports, further.values())
             if excluded.isdisjoint(further) and not any(map(self._may_get_requests, listening)):
-                certain.append(worker)
                 found |= further
             elif not any(service.key in further for service in services):
                 doubtful.append(worker)
-        return Workers(certain, list(found.values()), doubtful)
+        return Workers(list(found.values()), doubtful)
 
-    def is_linked(self, worker: m.Cluster) -> bool:
+    def _is_linked(self, worker: m.Cluster) -> bool:
         """Return whether a worker needs a started cluster itself, and not just through a mock."""
         real = {key: each for key, each in self._registry.items() if each.kind != "mock"}
         needed = dependencies_of([worker.key], real)

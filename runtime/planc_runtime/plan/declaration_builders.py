@@ -409,7 +409,7 @@ def workload(
     *,
     on: Cluster,
     client: Client,
-    clients: Any = 1,
+    clients: Any = None,
     rate: Any = None,
     think: Any = None,
     mix: Mapping[str, Any] | None = None,

@@ -360,7 +360,8 @@ class Workload:
     name: str
     on: Cluster
     client: Client
-    clients: Any = 1
+    clients: Any = None
+    """None leaves the number to the run."""
     rate: Any = None
     think: Any = None
     mix: Mapping[str, Any] = field(default_factory=dict)

@@ -1,4 +1,4 @@
-"""The warning for a declared worker that a scenario does not start."""
+"""The error for a cluster that may be a worker, and that planc does not start by itself."""
 
 import pytest
 
@@ -29,13 +29,13 @@ PROXY = f"mock proxy {{ else to queues on port http }}\n{OTHER}"
 
 
 @pytest.mark.parametrize(
-    ("parts", "warns"),
+    ("parts", "is_refused"),
     [
-        ({}, True),
-        ({"other": OTHER}, True),
+        ({}, False),
+        ({"other": OTHER}, False),
         ({"ports": "ports metrics 90"}, True),
         ({"depends": ""}, True),
-        ({"depends": "set target = url(queues, http)", "ports": PARAMETER, "other": OTHER}, True),
+        ({"depends": "set target = url(queues, http)", "ports": PARAMETER, "other": OTHER}, False),
         ({"depends": "set target = proxy.url", "ports": PARAMETER, "other": PROXY}, False),
         ({"line": "expect ready(workers)"}, False),
         ({"line": 'allow worker-not-started "the jobs must pile up"'}, False),
@@ -43,7 +43,9 @@ PROXY = f"mock proxy {{ else to queues on port http }}\n{OTHER}"
         ({"ports": "ports http 80", "depends": ""}, False),
     ],
 )
-def test_the_warning(found, parts, warns):
+def test_the_error(found, parts, is_refused):
     messages = [each.message for each in found(PLAN.format(**USUAL | parts))]
 
-    assert ["does not start `workers`" in each for each in messages] == [True] * warns, messages
+    assert ["does not start `workers`" in each for each in messages] == [True] * is_refused, (
+        messages
+    )

@@ -28,9 +28,10 @@ _CONCURRENT = frozenset({
     "A concurrency property that is checked with only one client",
     bad="""
     workload lonely on store {
-      client kv_client
-      rate   50/s
-      mix    read 50%, write 50%
+      client  kv_client
+      clients 1
+      rate    50/s
+      mix     read 50%, write 50%
     }
 
     scenario "it is consistent" {
@@ -47,8 +48,11 @@ _CONCURRENT = frozenset({
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
+        has_stress = plan.plan.stress_of(timeline.scenario) is not False
         for statement, expectation, _ in timeline.expectations(m.ExpectHistory):
-            if expectation.property in _CONCURRENT and _has_single_client(timeline, expectation):
+            if expectation.property in _CONCURRENT and _has_single_client(
+                timeline, expectation, has_stress=has_stress
+            ):
                 load = timeline.loads[0]
                 setting = load.workload.clients or load.workload
                 yield Finding(
@@ -69,7 +73,9 @@ def _help(workload: m.Workload) -> str:
     )
 
 
-def _has_single_client(timeline: StaticTimeline, expectation: m.ExpectHistory) -> bool:
+def _has_single_client(
+    timeline: StaticTimeline, expectation: m.ExpectHistory, *, has_stress: bool
+) -> bool:
     if timeline.calls:
         return False
     workload = expectation.workload
@@ -78,5 +84,7 @@ def _has_single_client(timeline: StaticTimeline, expectation: m.ExpectHistory) -
     ]
     if len(loads) != 1:
         return False
-    clients = loads[0].workload.clients
-    return clients is None or number(clients) == 1
+    load = loads[0].workload
+    if load.clients is None:
+        return not has_stress or load.operations is not None
+    return number(load.clients) == 1

@@ -34,6 +34,7 @@ from planc.tools.diff.mock_comparison import compare_mock_routes
 from planc.tools.diff.revision_snapshot import Revision
 from planc.tools.diff.spelled_defaults import without_defaults
 from planc.tools.diff.state_machine_comparison import compare_transitions
+from planc_vocabulary.scenario_runs import STRESS_CLIENTS
 
 EMPTY_SCOPE = Scope()
 CLIENT_TIMEOUT = 5.0
@@ -176,8 +177,11 @@ def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
     load_caveat = stricter_edit_caveats.either(
         stricter_edit_caveats.longer_load, stricter_edit_caveats.heavier_load
     )
+    # A number in place of the default also applies to the stress run.
+    has_stress_clients = old.clients is None and old.operations is None
+    clients = ("=", "number", STRESS_CLIENTS) if has_stress_clients else one
     for field, more, default, caveat in (
-        ("clients", STRONGER, one, stricter_edit_caveats.heavier_load),
+        ("clients", STRONGER, clients, stricter_edit_caveats.heavier_load),
         ("think", WEAKER, zero_duration, stricter_edit_caveats.heavier_load),
         ("operations", STRONGER, unlimited, load_caveat),
     ):

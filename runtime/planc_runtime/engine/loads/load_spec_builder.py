@@ -28,7 +28,7 @@ def load_spec(workload: Workload, context: EvalContext, rate: Any = None) -> loa
         workload.name,
         {name: _operation_shape(workload.client, name) for name in shares},
         {name: share / total for name, share in shares.items()},
-        clients=int(number(workload.clients, scope)),
+        clients=1 if workload.clients is None else int(number(workload.clients, scope)),
         rate=_ramp(workload.rate if rate is None else rate, scope),
         think=0.0 if workload.think is None else number(workload.think, scope),
         keys=_keys(workload, scope),

@@ -28,8 +28,8 @@ from planc_runtime.workloads.spec import IN_TURN, LoadSpec
 from planc_runtime.workloads.stress.scheduler import ClumpSender
 from planc_vocabulary.faults import HEALED_BY_START, HEALING_FAULTS, INTERRUPTING
 from planc_vocabulary.load_rules import rules_for
-from planc_vocabulary.scenario_facts import Feature
-from planc_vocabulary.scenario_runs import Run
+from planc_vocabulary.scenario_facts import Facts, Feature
+from planc_vocabulary.scenario_runs import STRESS_CLIENTS, Run
 
 _CLOSED_LOOP_OPERATIONS = 1000
 """The number of operations that is assumed if neither a rate nor a limit gives it."""
@@ -55,6 +55,8 @@ class LoadPolicy:
         facts, rng = self._config.declaration.facts, self._config.rng
         has_property = bool(facts.properties) or Feature.DURABILITY in facts.features
         spec = replace(spec, shares_keys=has_property or repeats_keys(spec, seconds))
+        if gets_stress_clients(workload, facts):
+            spec = replace(spec, clients=STRESS_CLIENTS)
         spec = replace(spec, pairs_only=self._config.pairs_only)
         own = partial(rng, "clumps", self.stream_of(workload), len(self._phases.blocks))
         return spec, ClumpSender(own, partial(rng, "beat"), is_alone=is_alone)
@@ -93,6 +95,11 @@ class LoadPolicy:
             len(restarts) + sum(each.record.end is not None for each in restarts),
             tuple(self._upcoming),
         )
+
+
+def gets_stress_clients(workload: Workload, facts: Facts) -> bool:
+    """A counted load is a script, which may rely on the order of its requests."""
+    return bool(facts.properties) and workload.clients is None and workload.operations is None
 
 
 def _first_disturbance(actions: Sequence[Action]) -> Action | None:

@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace
 
+from planc_runtime.engine.loads.policy import gets_stress_clients
 from planc_runtime.history.operation_kinds import CONNECT, is_stream_event, kind_of
 from planc_runtime.interfaces.targets import SharesData
 from planc_runtime.optional.controls.condition_gate import ANSWERS
@@ -62,7 +63,10 @@ def _has_other_stress_run(run: Run) -> bool:
 def _races(workload: Workload, run: Run) -> bool:
     operations = workload.client.operations
     verbs = {operations[name].meaning.verb for name in workload.mix or operations}
-    return value_of(workload.clients, run.scope()) > 1 and not verbs <= READING_VERBS
+    has_several = gets_stress_clients(workload, run.config.declaration.facts) or (
+        workload.clients is not None and value_of(workload.clients, run.scope()) > 1
+    )
+    return has_several and not verbs <= READING_VERBS
 
 
 def _restarts_under_load(run: Run) -> bool:

@@ -340,7 +340,14 @@ class _PlanLoader:
         kept = [e for s in steps.steps for e in (s.invariants if isinstance(s, Load) else (s,))]
         notes = explain_checks(node, (*invariants, *kept), SyntaxPrinter(sources), has_faults)
         flow_notes = tuple(explain_flow_checks(plan, workloads))
-        models = build_fault_models(plan, scenario, self._facts.tested_faults, self._config)
+        accepted = self._accepted_advisories(scenario)
+        models = build_fault_models(
+            plan,
+            scenario,
+            self._facts.tested_faults,
+            self._config,
+            allows_crash=AdvisoryKind.CRASH in dict(accepted),
+        )
         models = names.fault_models(with_compose_links(models, self._file), [*always, *retaining])
         operations = tuple(sent_operations(self._facts.build, plan, target, names.translate))
         libraries = tuple(names.uses((*roots, *declarations)))
@@ -402,7 +409,7 @@ class _PlanLoader:
                 )
             ),
             watch_seconds=planned_watch(selected),
-            accepted_advisories=self._accepted_advisories(scenario),
+            accepted_advisories=accepted,
         )
         entries = (*base.own_schedule, base.upgrades, *(each.entry for each in base.actions))
         omitted = finder.left_out(

@@ -175,7 +175,12 @@ class FaultModel:
 
 
 def build_fault_models(
-    plan: m.Plan, scenario: m.Scenario, tested: Mapping[str, FaultKinds], config: Mapping[str, Any]
+    plan: m.Plan,
+    scenario: m.Scenario,
+    tested: Mapping[str, FaultKinds],
+    config: Mapping[str, Any],
+    *,
+    allows_crash: bool,
 ) -> Iterator[FaultModel]:
     """Yield a fault model for each cluster of a scenario.
 
@@ -200,7 +205,9 @@ def build_fault_models(
             e.cluster.name == cluster.name for e in suites_of(plan, scenario)
         )
         services = list(services_of(plan, [cluster]))
-        tolerated, *others = (_tolerated_by(e, tested, cluster, in_stack) for e in services)
+        tolerated, *others = (
+            _tolerated_by(e, tested, cluster, in_stack, allows_crash) for e in services
+        )
         for other in others:
             tolerated &= other
         tolerated = _apply_config(tolerated, _kinds(config, "faults"), _kinds(config, "without"))
@@ -292,13 +299,17 @@ def _is_ready_made(service: m.Service) -> bool:
 
 
 def _tolerated_by(
-    service: m.Service, tested: Mapping[str, FaultKinds], cluster: m.Cluster, in_stack: bool
+    service: m.Service,
+    tested: Mapping[str, FaultKinds],
+    cluster: m.Cluster,
+    in_stack: bool,
+    allows_crash: bool,
 ) -> FaultKinds:
     if declared := service.tolerates:
         kinds = frozenset(declared.kinds)
         all_may_be_down = _with_spares(declared.down or 0, cluster) >= len(cluster.node_names)
         return FaultKinds(kinds, kinds.intersection(DOWN_KINDS if all_may_be_down else ()))
-    inferred = infer_tolerated(tested.get(service.key, FaultKinds()))
+    inferred = infer_tolerated(tested.get(service.key, FaultKinds()), allows_crash=allows_crash)
     # Every deployment restarts a service.
     return inferred | FaultKinds(frozenset({"restart"})) if in_stack else inferred
 
@@ -379,14 +390,14 @@ def collect_tested_faults(plans: Iterable[m.Plan]) -> dict[str, FaultKinds]:
     return tested
 
 
-def infer_tolerated(tested: FaultKinds) -> FaultKinds:
+def infer_tolerated(tested: FaultKinds, *, allows_crash: bool = False) -> FaultKinds:
     """Return the faults that a service must tolerate, given those that plans test it with.
 
-    A service must also tolerate a crash if no plan tests it with any fault, or if it tolerates the
-    loss of unsynced writes.
+    Any process can be killed, so it must also tolerate a crash, unless the plan has `allow crash`.
+    A power cut includes a crash.
     """
     kinds = tested.kinds
-    if not kinds or kinds & POWER_CUTS:
+    if not allows_crash or kinds & POWER_CUTS:
         kinds |= {"crash"}
     if "upgrade" in kinds:
         kinds |= {"restart"}
