@@ -29,7 +29,7 @@ plan "A weak plan"
 use "systems/register.plan"
 
 scenario "reads see the latest write" {
-  catches stale_read
+  stress off
   run kv for 3s at 50/s
   expect history is linearizable
 }
