@@ -2,7 +2,7 @@
 
     python tests/benchmarks/private_files.py [--against OTHER/bin/planc] [--rounds 3]
 
-The two versions of planc alternate, and the medians of their scenarios are compared.
+The two versions of planc alternate, and the medians of their start-ups are compared.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ def compare_starts(folder: Path, programs: list[str], mode: str, rounds: int) ->
 
 
 def scenario_times(project: Path, program: str, mode: str) -> list[float]:
-    """Return the durations of scenarios that only start and end a node."""
+    """Return the time that each scenario needs to start its node."""
     (project / "plans").mkdir(parents=True, exist_ok=True)
     scenarios = "".join(map(SCENARIO.format, range(SCENARIOS)))
     (project / "plans/start.plan").write_text(SERVICE + scenarios)
@@ -61,7 +61,8 @@ def scenario_times(project: Path, program: str, mode: str) -> list[float]:
     command = [program, "run", "--on", "local", "-n", "1"]
     subprocess.run(command, cwd=project, env=env, check=True, capture_output=True)
     summaries = project.glob("reports/start/scenarios/*/summary.json")
-    return [json.loads(each.read_bytes())["wall"] for each in summaries]
+    phases = (e for file in summaries for e in json.loads(file.read_bytes())["time_use"]["phases"])
+    return [each["seconds"] for each in phases if each["phase"] == "starting"]
 
 
 def time_copy(project: Path, store: Path) -> None:
