@@ -33,6 +33,12 @@ from planc_runtime.history.verdict import FaultWindow
 NO_RESPONSE = "no request was both sent and served {}; lengthen that window, or raise the rate"
 SETTLE = 1.0
 """The settling period after a fault, in seconds, which does not count as outside faults."""
+CONVERGENCE = 10.0
+"""Seconds that replicas get to agree, and a queue to deliver."""
+SINGLE_NODE = 2.0
+"""The convergence time in seconds for a single node, which has no replication lag but may still be
+loading its data.
+"""
 
 
 class WindowKind(StrEnum):

@@ -17,15 +17,10 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.history.windows import CONVERGENCE, SINGLE_NODE
 from planc_vocabulary.excuses import CATCH_UP
 from planc_vocabulary.result_kinds import ResultKind
 
-CONVERGENCE = 10.0
-"""Seconds that replicas get to agree, and a queue to deliver."""
-SINGLE_NODE = 2.0
-"""The convergence time in seconds for a single node, which has no replication lag but may still be
-loading its data.
-"""
 _FIRST_PAUSE = 0.05
 _LONGEST_PAUSE = 2.0
 _GOOD_READS = 32

@@ -13,7 +13,7 @@ from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.call_recording import complete_operation
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
-from planc_runtime.engine.evidence.convergence_retries import CONVERGENCE, retries
+from planc_runtime.engine.evidence.convergence_retries import retries
 from planc_runtime.engine.loads.key_reservation_policy import operation_of
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -23,6 +23,7 @@ from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation import Operation as Recorded
+from planc_runtime.history.windows import CONVERGENCE
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Client, Operation, Workload
 from planc_runtime.plan.library_loader import declared

@@ -10,11 +10,11 @@ from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.clients.factory import may_choose_node
-from planc_runtime.engine.evidence.convergence_retries import CONVERGENCE
 from planc_runtime.engine.evidence.key_reader import PAUSE, RECOVERY_TIMEOUT, KeyReader
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
+from planc_runtime.history.windows import CONVERGENCE
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.results.summary import FaultSummary
 from planc_vocabulary.faults import DAMAGING

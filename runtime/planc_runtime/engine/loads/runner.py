@@ -87,8 +87,8 @@ class LoadRunner:
     def check_flows(self, workloads: Sequence[Workload], since: float) -> None:
         """Record the verdicts on the steps of the flows that have run since a time."""
         if any(any(sent_flows(each)) for each in workloads):
+            from planc_runtime.engine.clients.forgotten_keys import mark_forgotten_keys
             from planc_runtime.engine.loads.flow_judge import FlowJudge
-            from planc_runtime.engine.verdicts.forgotten_keys import mark_forgotten_keys
 
             history = self.oplog.history.operations
             mark_forgotten_keys(history, self.oplog, self.phases, self.topology)

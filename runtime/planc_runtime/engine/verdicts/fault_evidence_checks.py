@@ -153,8 +153,7 @@ def with_unserved_faults(
     """Add to a pass that it rests on no answer from the time of some fault."""
     if verdict.result is not Result.PASSED or not faults.all:
         return verdict
-    sent = [o for o in with_absences(history.operations) if o.workload and not is_stream_event(o)]
-    sent.sort(key=attrgetter("invoked"))
+    sent = sorted(with_absences(history.operations), key=attrgetter("invoked"))
     unserved: list[ActiveFault] = []
     for fault in faults.all:
         record = fault.record
@@ -162,7 +161,7 @@ def with_unserved_faults(
         first, last = (
             bisect_left(sent, at, key=attrgetter("invoked")) for at in (record.start, end)
         )
-        during = sent[first:last]
+        during = [o for o in sent[first:last] if o.workload and not is_stream_event(o)]
         if record.hold is InjectionStatus.SKIPPED or not during:
             continue
         if not any(o.served and o.completed is not None and o.completed <= end for o in during):

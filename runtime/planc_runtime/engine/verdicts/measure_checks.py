@@ -167,7 +167,7 @@ class MeasureChecks:
 
     def _mark_forgotten_keys(self, operations: Sequence[Operation]) -> None:
         if any(each.reply_class is ReplyClass.NOT_FOUND for each in operations):
-            from planc_runtime.engine.verdicts.forgotten_keys import mark_forgotten_keys
+            from planc_runtime.engine.clients.forgotten_keys import mark_forgotten_keys
 
             mark_forgotten_keys(operations, self.oplog, self.phases, self.topology)
 

@@ -14,13 +14,13 @@ from typing import NamedTuple
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.clients.sent_operations import only_reads
-from planc_runtime.engine.evidence.convergence_retries import CONVERGENCE, SINGLE_NODE
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.operation_kinds import FORGOTTEN, INTERNAL, verb_of
 from planc_runtime.history.verdict import FaultWindow
+from planc_runtime.history.windows import CONVERGENCE, SINGLE_NODE
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.flows import Flow
