@@ -87,7 +87,7 @@ def run(tmp_path, monkeypatch):
         ("yes", "", "failed"),
         ("no", "", "passed"),
         ("yes", "workload kv on stores { client kv }", "failed"),
-        ("yes", "workload kv on stores {\nclient kv\nclients 1\n}", "passed"),
+        ("yes", "workload kv on stores {\n client kv\n clients 1\n}", "passed"),
     ],
 )
 def test_a_race_needs_no_clients_line(run, broken, workload, verdict):
