@@ -67,8 +67,8 @@ def exclude_bytecode() -> None:
 def exclude_earlier_bytecode() -> None:
     """Let git ignore the bytecode of the loaded modules, of which pytest may have written some."""
     # Reading an attribute would load a lazy module.
-    modules = (each for each in list(sys.modules.values()) if type(each) is type(sys))
-    files = (vars(each).get("__file__") for each in modules)
+    modules = [each for each in list(sys.modules.values()) if type(each) is type(sys)]
+    files = [vars(each).get("__file__") for each in modules]
     for folder in {os.path.dirname(each) for each in files if isinstance(each, str)}:
         _exclude_unless_installed(os.path.join(folder, _BYTECODE))
 

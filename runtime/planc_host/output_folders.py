@@ -12,6 +12,8 @@ import re
 from contextlib import suppress
 from pathlib import Path
 
+COVERAGE = "coverage"
+"""The folder of a scenario's code coverage."""
 SCRATCH_MARKER = ".planc-scratch"
 BUILD_RECORDS = Path(".planc", "builds")
 BUILD_OUTPUTS = Path(".planc", "built")

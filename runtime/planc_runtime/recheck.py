@@ -26,7 +26,7 @@ from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.checkers.probe_evidence import on_route, probe_histories
-from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, in_sessions
+from planc_runtime.checkers.sessions.across_restarts import in_sessions
 from planc_runtime.checkers.transactions.levels import LEVELS
 from planc_runtime.detection_power import with_power
 from planc_runtime.engine.verdicts.fault_evidence_checks import (
@@ -49,6 +49,7 @@ from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.final_read_properties import OF_FINAL_STATE
 from planc_vocabulary.format_versions import UnsupportedVersion
+from planc_vocabulary.windowed_properties import OF_SESSIONS
 
 STATES = 10_000_000
 """The default budget of states. It is larger than in a run, because time matters less here."""

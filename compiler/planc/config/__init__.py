@@ -127,16 +127,16 @@ def load_config(root: str | os.PathLike[str]) -> Config:
         if size > MAX_CONFIG_BYTES or not os.path.isfile(path):
             raise ConfigError(f"{CONFIG} is not a regular file or is too large")
         with open(path, "rb") as file:
-            text = decode_text(file.read())
+            data = file.read()
+        if data.isascii() and (plain := read_plain(data.decode())) is not None:
+            return _from_settings(plain)
+        text = decode_text(data)
     except FileNotFoundError:
         return Config()
     except NotText as error:
         raise ConfigError(f"{CONFIG}:{error.line}: the file {error}; {SAVE_AS_UTF8}") from None
     except OSError as error:
         raise ConfigError(f"{CONFIG} cannot be read: {error}") from error
-    plain = read_plain(text)
-    if plain is not None:
-        return _from_settings(plain)
     from planc.config.cache import validated_settings
 
     return _from_settings(validated_settings(root, text))

@@ -12,9 +12,9 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+from planc_host.output_folders import COVERAGE
 from planc_host.private_folders import parent_of_private_folders, private_folder
 from planc_runtime.engine.scenario_folder import writing
-from planc_runtime.results.scenario_coverage import FOLDER as COVERAGE
 from planc_runtime.results.summary import FILE_NAME as SUMMARY
 
 _FILES_WITH_PATHS = (SUMMARY, "events.jsonl", f"{COVERAGE}/**/*.json")

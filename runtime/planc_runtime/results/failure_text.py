@@ -11,7 +11,6 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import in_plain_words
-from planc_runtime.results.account_rows import account_rows, fault_text, replica_rows
 from planc_runtime.results.story import WITHOUT_SERVICE, Story
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.phrases import shorten
@@ -61,6 +60,8 @@ class ReportedStory:
 
     @property
     def rows(self) -> list[Row]:
+        from planc_runtime.results.account_rows import replica_rows
+
         rows = story_rows(self.story)
         for each in self.also[:_IN_FULL]:
             promise = f"  {each.promise}\n" if len(each.promise) <= _BRIEF else " "
@@ -134,6 +135,8 @@ def story_rows(story: Story) -> list[Row]:
 
 
 def evidence_rows(story: Story) -> list[Row]:
+    from planc_runtime.results.account_rows import account_rows, fault_text
+
     if story.witness:
         requests = (shorten(each.request, _QUOTED) for each in story.exchanges)
         rows = [Row(*each) for each in account_rows(story, story.witness, requests)]

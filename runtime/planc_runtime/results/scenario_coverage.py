@@ -12,10 +12,11 @@ from pathlib import Path
 from pydantic import Field
 
 from planc_host.atomic_files import write_atomically
+from planc_host.output_folders import COVERAGE
 from planc_runtime.results.json_record import Record, find_record
 from planc_vocabulary.source_languages import Language
 
-FOLDER = "coverage"
+FOLDER = COVERAGE
 """The folder of a scenario that holds its coverage data, and that of a plan for its pages."""
 _FILE_NAME = "lines.json"
 _VERSION = 1

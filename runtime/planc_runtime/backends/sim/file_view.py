@@ -116,7 +116,8 @@ class FileView:
                 continue
             is_diverted = is_diverted or name in self._private.get(found, ())
             candidate = f"{found}/{name}"
-            if (target := self._link(candidate) if follow or pending else None) is None:
+            place = self._place(candidate) if is_diverted else candidate
+            if (target := _link(place) if follow or pending else None) is None:
                 found = candidate
                 continue
             if (links := links + 1) > _MAX_LINKS:
@@ -124,13 +125,6 @@ class FileView:
             found = "" if target.startswith("/") else found
             pending += target.split("/")[::-1]
         return found, is_diverted
-
-    def _link(self, path: str) -> str | None:
-        # A link such as /dev/stdout leads to a descriptor, and not to the file that it names.
-        try:
-            return None if _is_of_kernel(path) else str(real.readlink(self._place(path)))
-        except OSError:
-            return None
 
     def _place(self, path: str) -> str:
         return self._changes + path if self._is_private(path) else path or "/"
@@ -165,6 +159,14 @@ class FileView:
         if status(folder) is None:
             self._make_folders(folder.rpartition("/")[0])
             real.mkdir(folder)
+
+
+def _link(place: str) -> str | None:
+    # A link such as /dev/stdout leads to a descriptor, and not to the file that it names.
+    try:
+        return None if _is_of_kernel(place) else str(real.readlink(place))
+    except OSError:
+        return None
 
 
 def _is_of_kernel(path: str) -> bool:

@@ -16,9 +16,6 @@ from planc_runtime.history.operation_kinds import verb_of
 from planc_runtime.history.session_links import SessionLinks
 from planc_vocabulary.windowed_properties import SESSION_PROPERTIES
 
-OF_SESSIONS = SESSION_PROPERTIES | {"ordered-per-sender"}
-"""The properties whose checkers let a process go on after an unknown outcome."""
-
 
 def in_sessions(history: History, links: SessionLinks) -> History:
     """Return a history with one process for each session.

@@ -23,7 +23,6 @@ from planc_runtime.engine.temporal_condition_evaluator import (
     type_error,
     unseen,
 )
-from planc_runtime.engine.verdicts.baseline_comparison import Baselines
 from planc_runtime.engine.verdicts.combinators import best, negated, worst
 from planc_runtime.engine.verdicts.durability_checks import DurabilityChecks
 from planc_runtime.engine.verdicts.fault_evidence_checks import with_unserved_faults
@@ -52,6 +51,7 @@ from planc_runtime.plan.expectations import (
 from planc_runtime.plan.expr import Binary, Expr, describe
 
 if TYPE_CHECKING:
+    from planc_runtime.engine.verdicts.baseline_comparison import Baselines
     from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
 
 
@@ -68,7 +68,7 @@ class ExpectationEvaluator:
     history_checks: HistoryChecks
     log_checks: LogChecks
     measure_checks: MeasureChecks
-    baselines: Baselines
+    baselines: Callable[[], Baselines]
     cross_service_checks: Callable[[], CrossServiceChecks]
     overlap_check: OverlapCheck
 
@@ -97,7 +97,7 @@ class ExpectationEvaluator:
                 return self.log_checks.reached(expectation, window)
             case NotSlower():
                 assert isinstance(expectation.measure, Measure)
-                check = partial(self.baselines.not_slower, expectation, window)
+                check = partial(self.baselines().not_slower, expectation, window)
                 return self.measure_checks.judged(check, expectation.measure, window)
             case Negate(inner=inner) if needs_checker(inner):
                 return negated(await self.evaluate_expectation(inner, window))

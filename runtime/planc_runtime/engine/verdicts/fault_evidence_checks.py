@@ -12,7 +12,6 @@ from operator import attrgetter
 
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.fencing import is_accepted
-from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, untested_restarts
 from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
@@ -27,6 +26,7 @@ from planc_runtime.results.summary import FaultSummary
 from planc_vocabulary.faults import FREEZING, HEALED_BY_START
 from planc_vocabulary.phrases import first_few
 from planc_vocabulary.result_kinds import Routine
+from planc_vocabulary.windowed_properties import OF_SESSIONS
 
 OF_MESSAGES = frozenset({"at-least-once", "exactly-once", "queue-total"})
 _DATA_PROPERTIES = OF_MESSAGES | {"linearizable", "set-total", "counter-total"}
@@ -79,8 +79,11 @@ def lacks_survivors(history: History, faults: Sequence[Fault]) -> bool:
 
 def lacks_sessions(prop: str, history: History, faults: Sequence[Fault]) -> bool:
     """Return whether some restart has not been tested for a property of sessions."""
-    restarts = _restarts(faults)
-    return prop in OF_SESSIONS and bool(restarts and untested_restarts(prop, history, restarts))
+    if prop not in OF_SESSIONS or not (restarts := _restarts(faults)):
+        return False
+    from planc_runtime.checkers.sessions.across_restarts import untested_restarts
+
+    return bool(untested_restarts(prop, history, restarts))
 
 
 def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence[Fault]) -> Verdict:
@@ -101,6 +104,8 @@ def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence
             _inconclusive(verdict, _not_read_back(untested[0], evidence)) if untested else verdict
         )
     if prop in OF_SESSIONS:
+        from planc_runtime.checkers.sessions.across_restarts import untested_restarts
+
         # A restart after the last response is no part of the history.
         last = max((o.invoked for o in normalize_history(history) if o.served), default=0.0)
         if untested := untested_restarts(prop, history, [f for f in restarts if f.start <= last]):

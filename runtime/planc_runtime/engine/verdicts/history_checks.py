@@ -9,7 +9,6 @@ from typing import Any
 from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.probe_evidence import on_route, probe_histories, voided_probes
-from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, in_sessions
 from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.engine.evidence.convergence_retries import Convergence
 from planc_runtime.engine.evidence.final_reads import FinalReads
@@ -46,7 +45,11 @@ from planc_vocabulary.excuses import AVOIDED_NODE, PROBE_KEY_MISSED
 from planc_vocabulary.final_read_properties import NEED_DRAIN, OF_FINAL_STATE
 from planc_vocabulary.hunt_faults import EVERY_REPLICA
 from planc_vocabulary.implied_checks import OF_LOCKS
-from planc_vocabulary.windowed_properties import SESSION_PROPERTIES, WINDOWED_PROPERTIES
+from planc_vocabulary.windowed_properties import (
+    OF_SESSIONS,
+    SESSION_PROPERTIES,
+    WINDOWED_PROPERTIES,
+)
 
 LOST = "no-acknowledged-write-lost"
 _WINDOW_EDGE_NOTE = (
@@ -264,6 +267,8 @@ class HistoryChecks:
             history = on_route(wanted.prop, history)
         if wanted.prop not in OF_SESSIONS:
             return history
+        from planc_runtime.checkers.sessions.across_restarts import in_sessions
+
         return in_sessions(history, session_links(self.oplog.history, self.phases.workloads))
 
     def _operations(self, wanted: HistoryIs) -> History:

@@ -12,7 +12,6 @@ from planc_runtime.engine.monitor.absences import is_down_for_good
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
-from planc_runtime.engine.verdicts.baseline_comparison import Baselines
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
 from planc_runtime.engine.verdicts.history_checks import HistoryChecks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
@@ -28,6 +27,7 @@ from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 
 if TYPE_CHECKING:
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
+    from planc_runtime.engine.verdicts.baseline_comparison import Baselines
     from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
     from planc_runtime.engine.verdicts.leak_checks import LeakChecks
 
@@ -88,7 +88,7 @@ def build_checks(
         _history_checks(run, monitoring, evidence),
         LogChecks(config, topology, context, phases, monitoring.log_timestamps),
         measures,
-        Baselines(config, run.world, context, recorder, phases),
+        partial(_baselines, run),
         cross_service,
         overlaps,
     )
@@ -144,6 +144,12 @@ def _dead_nodes(run: RunState, requests: Requests) -> DeadNodes:
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
 
     return DeadNodes(run.topology, run.context, requests.default_cluster)
+
+
+def _baselines(run: RunState) -> Baselines:
+    from planc_runtime.engine.verdicts.baseline_comparison import Baselines
+
+    return Baselines(run.config, run.world, run.context, run.recorder, run.phases)
 
 
 def _leak_checks(run: RunState, observer: Observer, controls: ControlHooks) -> LeakChecks:

@@ -25,7 +25,6 @@ from planc_runtime.engine.statements.late_effects import LateEffects
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.statements.open_properties import OpenProperties
 from planc_runtime.engine.statements.run_block import BlockRunner
-from planc_runtime.engine.statements.running_system_guard import RunningSystemGuard
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.starting_nodes import StartingNodes
 from planc_runtime.engine.statements.step_runner import StepRunner
@@ -43,6 +42,7 @@ from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.variables import CHOICES
 
 if TYPE_CHECKING:
+    from planc_runtime.engine.statements.running_system_guard import RunningSystemGuard
     from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
     from planc_runtime.interfaces.suites import RunsSuite
     from planc_runtime.plan.entities import Suite
@@ -168,6 +168,8 @@ def _set_up_diagnosis(run: RunState) -> SetUpDiagnosis:
 
 
 def _guard(run: RunState, checks: Checks, aborts: AbortMonitor) -> RunningSystemGuard:
+    from planc_runtime.engine.statements.running_system_guard import RunningSystemGuard
+
     wait_for_load = None
     if isinstance(run.world, InjectsThroughHooks):
         # The first fault depends on the responses that a load has received so far.

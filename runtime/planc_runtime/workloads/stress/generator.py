@@ -24,7 +24,6 @@ from planc_runtime.workloads.operation_rules import (
     keys_of,
     reversed_transfer,
 )
-from planc_runtime.workloads.session_read_rule import SessionReads
 from planc_runtime.workloads.spec import IN_TURN
 from planc_runtime.workloads.stress.clumps import CHANGES, MIXED, READS, Slot, Wanted
 from planc_runtime.workloads.unread_change_rule import UnreadChanges
@@ -148,6 +147,8 @@ class ClumpGenerator(OperationGenerator):
         moving = spec.rules if spec.moves_keys else frozenset()
         is_register = {"read", "write"} <= verbs and self._by_verb["read"].meaning.key is not None
         if load_rules.LONG_SESSIONS in moving:
+            from planc_runtime.workloads.session_read_rule import SessionReads
+
             yield SessionReads()
         if load_rules.UNREAD_CHANGES in moving and is_register:
             yield UnreadChanges(faults, self._substitute)

@@ -13,10 +13,8 @@ from functools import partial
 from typing import Any
 
 from planc_runtime.checkers.linearizable.fastpath.opcodes import CODES, NotApplicable
-from planc_runtime.checkers.linearizable.fastpath.queues_and_stacks import takes_in_order
 from planc_runtime.checkers.linearizable.fastpath.registers import in_order
 from planc_runtime.checkers.linearizable.fastpath.result import FastPathResult
-from planc_runtime.checkers.linearizable.fastpath.set_elements import elements_in_order
 from planc_runtime.history import History, Operation
 
 
@@ -28,10 +26,22 @@ class _Pass:
     check: Callable[[Sequence[Operation]], FastPathResult]
 
 
+def _check_elements(operations: Sequence[Operation]) -> FastPathResult:
+    from planc_runtime.checkers.linearizable.fastpath.set_elements import elements_in_order
+
+    return elements_in_order(operations)
+
+
+def _check_takes(operations: Sequence[Operation], kind: str) -> FastPathResult:
+    from planc_runtime.checkers.linearizable.fastpath.queues_and_stacks import takes_in_order
+
+    return takes_in_order(operations, kind=kind)
+
+
 _REGISTERS = _Pass("register", in_order)
-_ELEMENTS = _Pass("set", elements_in_order)
-_QUEUES = _Pass("queue", partial(takes_in_order, kind="queue"))
-_STACKS = _Pass("stack", partial(takes_in_order, kind="stack"))
+_ELEMENTS = _Pass("set", _check_elements)
+_QUEUES = _Pass("queue", partial(_check_takes, kind="queue"))
+_STACKS = _Pass("stack", partial(_check_takes, kind="stack"))
 _PASSES: dict[str, _Pass] = {
     **dict.fromkeys(CODES, _REGISTERS),
     **dict.fromkeys(("add", "remove", "contains"), _ELEMENTS),
