@@ -63,7 +63,7 @@ def _has_other_stress_run(run: Run) -> bool:
 def _races(workload: Workload, run: Run) -> bool:
     operations = workload.client.operations
     verbs = {operations[name].meaning.verb for name in workload.mix or operations}
-    has_several = gets_stress_clients(workload, run.config.declaration.facts) or (
+    has_several = gets_stress_clients(workload, run.declaration.facts) or (
         workload.clients is not None and value_of(workload.clients, run.scope()) > 1
     )
     return has_several and not verbs <= READING_VERBS
