@@ -72,6 +72,11 @@ def print_plan(
     return format_source(_without_unused_libraries(text, trial.base.uses))
 
 
+def print_plan_to_run(trial: Trial) -> str:
+    """Return the plan that a hunt runs for a trial. Line numbers in a request refer to it."""
+    return print_plan(trial, allowed_rules=[IDLE_FAULTS])
+
+
 def print_schedule(trial: Trial) -> list[str]:
     """Return one line for each fault of a trial."""
     printer = _PlanPrinter(trial)

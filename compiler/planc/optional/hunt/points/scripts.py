@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from planc.optional.hunt.findings.advisories import accepted_advisory
-from planc.optional.hunt.plans.plan_printer import print_plan, repeated_loads
+from planc.optional.hunt.plans.plan_printer import print_plan_to_run, repeated_loads
 from planc.optional.hunt.points.cases import (
     FOR,
     Age,
@@ -108,7 +108,7 @@ class Scripts:
         )
         exploration = known or Exploration(assignment=assignment)
         trial = replace(self._trial(base, seed), exploration=exploration, must_serve=True)
-        loop = repeated_loads(PlanFile(base.plan, print_plan(trial)))[-1]
+        loop = repeated_loads(PlanFile(base.plan, print_plan_to_run(trial)))[-1]
         exploration.assignment = assignment.model_copy(update={"loop_line": loop.span.line})
         exploration.rounds, exploration.has_shortened_wait = 0, False
         return trial

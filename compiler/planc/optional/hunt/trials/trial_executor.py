@@ -27,7 +27,7 @@ from planc.execution.runner.result import RunProgress
 from planc.execution.runner.run_watchdog import Cancel
 from planc.optional.hunt.incidents.opening_rounds import is_in_rounds
 from planc.optional.hunt.overlaps.scenarios import OverlapScenario
-from planc.optional.hunt.plans.plan_printer import IDLE_FAULTS, print_plan
+from planc.optional.hunt.plans.plan_printer import print_plan_to_run
 from planc.optional.hunt.trials.admission import Admission, default_threads
 from planc.optional.hunt.trials.trial import InvalidTrialError, PlanFile, Trial
 from planc.optional.hunt.trials.trial_result import (
@@ -148,7 +148,7 @@ class LocalTrialExecutor(TrialExecutor, SilentObserver):
     def _submit(self, trial: Trial, finding: PlanFile | None, cancel: Cancel) -> TrialResult:
         is_replay = finding is not None
         path = posixpath.join(posixpath.dirname(trial.base.plan), _TRIAL_FILE)
-        plan = finding or PlanFile(path, print_plan(trial, allowed_rules=[IDLE_FAULTS]))
+        plan = finding or PlanFile(path, print_plan_to_run(trial))
         request = self._hurried(self._prepare(trial, plan), trial, plan, is_replay=is_replay)
         result = self._run(trial, plan, request, is_replay, cancel)
         if result.violations and result.folder is not None:
