@@ -11,12 +11,10 @@ DISK_ERRORS = frozenset({"fill_disk", "fail_fsync"})
 POINT_KINDS = DISK_ERRORS | CRASHES | {"cut"}
 INCIDENT_KINDS = DAMAGING | {"cut_silently", "cut_mid_reply", "hang_up", "crash_child", "move_name"}
 """Faults that a hunt injects only in the incidents with which it opens."""
-SERVES_AGAIN = "serves-again"
-"""The tag of a scenario whose requests must all work again after its faults."""
+FINDING_TITLE_PREFIX = "Found by a hunt: "
+"""The beginning of the title of each plan that a hunt writes, in any version."""
 IN_ROUNDS = "in-rounds"
 """The tag of a scenario in which each `heal` ends a round of faults and checks."""
-EVERY_REPLICA = "every-replica"
-"""The tag of a scenario whose final reads ask each running node."""
 INTERRUPTED_ACTIONS = "interrupted-actions"
 """The tag of a scenario in which a failed step of a `run` ends only its own line or `at` block."""
 RESTORED_FILES = "restored-files"

@@ -21,10 +21,13 @@ class Verb:
         return (self.name, *self.synonyms)
 
 
+LOCAL_READ = "local_read"
+"""The name of the read that a node answers from its own copy. Only final reads send it."""
+
 VERBS: dict[str, Verb] = {
     verb.name: verb
     for verb in (
-        Verb("read", "returns the value of a key", ("key",), ("get",)),
+        Verb("read", "returns the value of a key", ("key",), ("get", LOCAL_READ)),
         Verb("write", "replaces the value of a key", ("key", "value"), ("put", "set")),
         Verb("cas", "replaces the value of a key if it equals the expected value",
              ("key", "old", "new"), ("compare_and_set", "compare_and_swap")),

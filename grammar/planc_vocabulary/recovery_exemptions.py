@@ -18,8 +18,8 @@ class Checked(Enum):
 
     LOAD = auto()
     """The requests of a workload with a client."""
-    TAGGED_LOAD = auto()
-    """The same in a scenario with `tags serves-again`."""
+    HUNTED_LOAD = auto()
+    """The same in the rounds and at the failure points of a hunt, which chooses its own faults."""
     FLOW = auto()
     """The work of the flows that a fault has stopped."""
     COMMAND = auto()
@@ -55,25 +55,17 @@ class Exemption:
 
 REMOVING = HEALED_BY_START | FREEZING | {"isolate"}
 """The faults that take a node out of its cluster, and leave the others as they are."""
-_UNTAGGED = frozenset({Checked.LOAD})
-_LOADS = _UNTAGGED | {Checked.TAGGED_LOAD}
+_PLANNED = frozenset({Checked.LOAD})
+_LOADS = _PLANNED | {Checked.HUNTED_LOAD}
 _EXHAUSTING = frozenset(kind for kind, e in FAULTS.items() if e.may_kill and e.lasts)
 
-LEFT_DOWN = Exemption(
-    "left down",
-    "A node stays down until the last load ends. A minority of a cluster excuses less.",
-    "{line} leaves {node} down until the load ends",
-    Scope.CALLERS,
-    _UNTAGGED,
-    HEALED_BY_START,
-)
 NEVER_HEALED = Exemption(
     "never healed",
-    "No fault heals before the last load ends.",
-    "{line} lasts until the load ends",
+    "A fault lasts `for good`. A minority of a cluster excuses less.",
+    "{line} is not healed by the plan",
     Scope.CALLERS,
-    _UNTAGGED,
-    frozenset(kind for kind, e in FAULTS.items() if e.lasts) - HEALED_BY_START,
+    _PLANNED,
+    HEALED_BY_START | {kind for kind, e in FAULTS.items() if e.lasts},
 )
 DAMAGED_FILES = Exemption(
     "damaged files",
@@ -88,7 +80,7 @@ SYNC_IN_DOUBT = Exemption(
     "No restart follows a `fail fsync`, so a node cannot know what its disk has kept.",
     "{node} was not restarted after {line} failed its syncs",
     Scope.CALLERS,
-    _UNTAGGED | {Checked.FLOW},
+    _PLANNED | {Checked.FLOW},
     frozenset({"fail_fsync"}),
 )
 EXHAUSTED = Exemption(
@@ -96,7 +88,7 @@ EXHAUSTED = Exemption(
     "A node ran out of disk space, memory or files, or its syncs failed. It may stay read-only.",
     "{node} may stay read-only after {line}",
     Scope.CHANGES,
-    _UNTAGGED,
+    _PLANNED,
     _EXHAUSTING,
 )
 EXITED = Exemption(
@@ -112,14 +104,14 @@ EXPECTED_BY_STEP = Exemption(
     "no answer, or the same refusal as the load.",
     "{line} expects an outage",
     Scope.CALLERS,
-    _UNTAGGED,
+    _PLANNED,
 )
 EXPECTED_BY_MEASURE = Exemption(
     "expected by a measure",
     "A recovery would violate a measure, such as `availability after heal == 0%`.",
     "{line} expects an outage",
     Scope.MEASURED,
-    _UNTAGGED,
+    _PLANNED,
 )
 RESTARTED = Exemption(
     "later restart",
@@ -156,8 +148,8 @@ THROTTLED = Exemption(
 )
 DEPENDS_ON_STATE = Exemption(
     "depends on state",
-    "A change that may be refused, such as `acquire`, `enqueue` or `cas`, fails while another "
-    "operation works. With `tags serves-again`, only those that may block are exempt.",
+    "A change that may be refused, such as `acquire`, `enqueue` or `cas`, is refused or blocks "
+    "while another operation works.",
     "it may block or be refused in a healthy service",
     Scope.OPERATION,
     _LOADS,
@@ -195,7 +187,7 @@ RESULTS_EXPIRE = Exemption(
 )
 FAILS_WITHOUT_FAULT = Exemption(
     "fails without a fault",
-    "With `tags serves-again`, a test fails before the first fault.",
+    "In a hunt, a test fails before the first fault.",
     "these tests fail without a fault: {node}",
     Scope.TEST,
     frozenset({Checked.COMMAND}),
@@ -203,7 +195,6 @@ FAILS_WITHOUT_FAULT = Exemption(
 )
 
 EXEMPTIONS = (
-    LEFT_DOWN,
     NEVER_HEALED,
     DAMAGED_FILES,
     SYNC_IN_DOUBT,

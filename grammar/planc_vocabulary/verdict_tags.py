@@ -22,16 +22,6 @@ _REPLAYS = "hunt-results.md#how-often-a-finding-fails"
 _ACTIONS = "hunt-results.md#tags-of-actions-and-damage"
 
 VERDICT_TAGS = {
-    hunt_faults.SERVES_AGAIN: VerdictTag(
-        "each load goes on until all its requests work, with a shorter wait and fewer exemptions",
-        "recovery.md#a-stricter-check",
-        is_demanding=True,
-    ),
-    hunt_faults.EVERY_REPLICA: VerdictTag(
-        "the final reads ask each running node, which must have every acknowledged write",
-        "passes.md#final-reads",
-        is_demanding=True,
-    ),
     hunt_faults.IN_ROUNDS: VerdictTag(
         "each `heal` without a target ends a round, which is judged by itself",
         "hunt-results.md#scenarios-in-rounds",

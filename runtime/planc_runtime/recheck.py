@@ -296,7 +296,7 @@ def _of_workload(histories: list[tuple[str, History]], name: str) -> list[tuple[
 
 
 def _verdict(wanted: str, history: History, given: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge a history as a run does. Only the plan knows whether it asks each replica."""
+    """Judge a history as a run does."""
     check = partial(HISTORY_CHECKS[wanted], options=given, budget=budget)
     verdict = check(history)
     if verdict.result is Result.FAILED:

@@ -65,9 +65,7 @@ async def main(node):
 
     await (await asyncio.start_server(serve, node.ip, 8000)).serve_forever()
 '''
-PLAN = """plan "Planted" {{
-  tags every-replica
-}}
+PLAN = """plan "Planted"
 service server {{
   python "{module}:main"
   ports  http 8000

@@ -12,10 +12,11 @@ from planc.diagnostics import Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_vocabulary.operation_semantics import VALUES, Meaning, parse_meaning
-from planc_vocabulary.operation_verbs import VERBS
+from planc_vocabulary.operation_verbs import LOCAL_READ, VERBS
 from planc_vocabulary.parameter_roles import ROLES, implied_role
 
-_VERB_NAMES = [name for verb in VERBS.values() for name in verb.names]
+_VERB_NAMES = [name for verb in VERBS.values() for name in verb.names if name != LOCAL_READ]
+"""The names that may follow `as`. A local read is known only by its own name."""
 
 
 def check_verbs_and_roles(problems: DiagnosticSink, lines: Iterable[n.Operation]) -> None:

@@ -19,7 +19,7 @@ from planc.analysis.symbol_tables import Symbol
 from planc.diagnostics import Severity
 from planc.syntax import nodes as n
 from planc_vocabulary.operation_semantics import GENERATED_ROLES, parse_meaning
-from planc_vocabulary.operation_verbs import STEPS, VERBS, canonical_verb
+from planc_vocabulary.operation_verbs import LOCAL_READ, STEPS, VERBS, canonical_verb
 from planc_vocabulary.protocols import get_protocol
 
 
@@ -242,7 +242,7 @@ class _WorkloadResolver:
     def default_mix(
         self, client: m.Reference | None, cluster: m.Reference | None
     ) -> tuple[tuple[str, float], ...]:
-        """Return the default mix, without streams, the steps of flows and set-up calls."""
+        """Return the default mix, without streams, steps of flows, set-up calls and local reads."""
         model = self.resolver.names.model(client.key) if client else None
         if not isinstance(model, m.Client):
             return ()
@@ -250,6 +250,8 @@ class _WorkloadResolver:
         left_out |= {op.name for op in model.operations if op.resume or is_listening(op)}
         left_out |= {each.operation for each in self.subscribers if each.client.key == model.key}
         left_out |= self.set_up_calls(model, cluster) if cluster else set()
+        if len(model.operations) > 1:
+            left_out |= {op.name for op in model.operations if op.name == LOCAL_READ}
         if model.over != "sql" and not left_out:
             return ()
         operation_names = [

@@ -28,7 +28,6 @@ class DataKind:
     table: str
     """The columns of the table that the SQL statements use."""
     has_missing_keys: bool = True
-    has_final_reads: bool = True
     has_leader: bool = True
 
 
@@ -166,7 +165,6 @@ DATA_KINDS = {
         ("history is at-least-once",),
         "`dequeue` takes one message, or returns none. Expect `exactly-once` if you promise it.",
         "k text, v text primary key",
-        has_final_reads=False,
     ),
     "set": DataKind(
         (_ADD, _READ_SET),
@@ -187,7 +185,6 @@ DATA_KINDS = {
         "and let the session expire instead of closing it.",
         _TEXTS,
         has_missing_keys=False,
-        has_final_reads=False,
     ),
     "transactions": DataKind(
         (TRANSACTION,),

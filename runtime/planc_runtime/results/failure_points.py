@@ -239,8 +239,6 @@ class Exploration(Record):
     blind_spots: list[str] = Field(default_factory=list)
     undecided_checks: dict[str, str] = Field(default_factory=dict)
     """The checks that are inconclusive even without a fault, each with the reason."""
-    is_all_working: bool = True
-    """Whether each operation and each query of the checks works without a fault."""
     last_step_delay: float = 0.0
     """The seconds from the response, or from a recovered node's readiness, to the last step."""
     settling: float = 0.0

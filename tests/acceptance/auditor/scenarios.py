@@ -13,7 +13,6 @@ _CLOCK_SHIFTS = ("skew", "jump")
 _LASTING = 20
 """The number of errors at the end of a history that show that an operation has not recovered."""
 _RECOVERY_EXEMPTIONS = (
-    "left down",
     "never healed",
     "damaged files",
     "sync in doubt",

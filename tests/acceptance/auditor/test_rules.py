@@ -182,9 +182,9 @@ CASES = {
         {"events": [event("workload", 6, phase="start")]},
     ),
     "a stale read at a node that the client avoids": (
-        {"text": "expect no acknowledged write is lost", "tags": ["every-replica"]}
+        {"text": "expect no acknowledged write is lost"}
         | {"history": [*TWO_WRITES, FRESH, STALE | {"extra": {"off_route": True}}]},
-        {"tags": []},
+        {"text": "expect history is linearizable"},
     ),
     "a missing element with padding": (
         {"text": "expect history is set-total"}
@@ -257,7 +257,7 @@ CASES = {
     "an operation that did not recover": (
         {"history": [operation("home", at=0), *every_second("home", last=40, error="error")]}
         | {"faults": CRASH},
-        {"excuses": excused("left down")},
+        {"excuses": excused("never healed")},
     ),
 }
 

@@ -3,7 +3,7 @@
 import pytest
 
 from planc.cli.output.word_help import explain_word
-from planc_vocabulary.recovery_exemptions import EXEMPTIONS, LEFT_DOWN, Exemption
+from planc_vocabulary.recovery_exemptions import EXEMPTIONS, NEVER_HEALED, Exemption
 from support.documents.blocks import ROOT
 
 
@@ -18,5 +18,5 @@ def test_explain_gives_the_condition_and_the_scope(exemption: Exemption) -> None
 def test_the_manual_quotes_the_note_of_a_node_that_stays_down() -> None:
     page = (ROOT / "docs/reference/recovery.md").read_text("utf-8")
 
-    assert LEFT_DOWN.reason.format(line="locking.plan:21", node="n1") in page
-    assert f"`planc explain {LEFT_DOWN.name}`" in page
+    assert NEVER_HEALED.reason.format(line="locking.plan:21", node="n1") in page
+    assert f"`planc explain {NEVER_HEALED.name}`" in page

@@ -7,6 +7,7 @@ from pathlib import Path
 from random import Random
 
 from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.hunt_faults import FINDING_TITLE_PREFIX
 
 from .families import FAMILIES
 from .families.plans import REGISTER
@@ -57,7 +58,8 @@ class Case:
     length: str = "6s"
     before: str = ""
     after: str = ""
-    is_tagged: bool = False
+    is_hunted: bool = False
+    """True for a round of a hunt."""
     stress: str = "off"
     others: str = ""
     """The declarations of other clusters, with their clients and workloads."""
@@ -76,11 +78,11 @@ class Case:
     @property
     def plan(self) -> str:
         parts = [self._store(), self.others]
-        return f"""plan "Recovery"
+        return f"""plan "{FINDING_TITLE_PREFIX * self.is_hunted}Recovery"
 {"".join(reversed(parts) if self.others_first else parts)}
 scenario "cell" {{
   stress {self.stress}
-  {"tags serves-again" * self.is_tagged}
+  {"tags in-rounds" * self.is_hunted}
   {self.before}
   run {self.workloads} for {self.length} {{
     {self.timeline}
@@ -162,7 +164,9 @@ HEALTHY = {
         db="breaks=all",
         before='allow idle-faults "the dependency has an empty journal"',
     ),
-    "dependency left down": Case("backend=reconnects", timeline="at 2s crash db.n1", db=""),
+    "dependency left down": Case(
+        "backend=reconnects", timeline="at 2s crash db.n1 for good", db=""
+    ),
 }
 """The systems that must pass. The last two cannot serve, but the plan has asked for that."""
 SYSTEMS = BROKEN | HEALTHY
@@ -170,11 +174,9 @@ SYSTEMS = BROKEN | HEALTHY
 
 def drawn(system: str, rng: Random) -> Case:
     """Return a system with those settings drawn on which its truth does not depend."""
-    # The tag demands a recovery within 10 s, even of a node that the plan leaves down.
-    is_tagged = rng.random() < 0.3 and system != "dependency left down"
     case = SYSTEMS[system]
     amounts = {
-        "$seconds": rng.randint(1, 8 if is_tagged else 45),
+        "$seconds": rng.randint(1, 45),
         "$percent": rng.randint(2, 30),
         "$period": rng.randint(4, 30),
         "$limit": rng.randint(5, 18),
@@ -188,7 +190,6 @@ def drawn(system: str, rng: Random) -> Case:
         protocol=rng.choice(["http", "http", "http", "flow"]),
         load=rng.choice([OPEN_LOOP, CLOSED_LOOP]),
         targets=case.targets or rng.choice(["", "", "all of store"]),
-        is_tagged=is_tagged,
         stress="on" if rng.random() < 0.15 else "off",
         seed=rng.randrange(1000),
     )

@@ -103,7 +103,7 @@ ERRORS = {
         "passed",
     ),
     "damaged": ("ruined", DAMAGE, 1, "passed"),
-    "left down": ("ruined", LEFT_DOWN, 1, "passed"),
+    "left down": ("ruined", LEFT_DOWN, 1, "failed"),
 }
 
 

@@ -220,7 +220,7 @@ def test_final_reads_that_need_the_extra_time_neither_pass_nor_fail(host):
 
 
 def test_a_recovery_in_the_extra_time_is_no_pass(host):
-    summary = host.run(f"tags serves-again\n {CRASH.format(2)}", "fails_for_long")
+    summary = host.run(f"tags in-rounds\n {CRASH.format(2)}", "fails_for_long")
 
     assert summary.verdict == "inconclusive", summary.because
     assert [each.kind for each in summary.reasons] == [ResultKind.OVERLOAD]

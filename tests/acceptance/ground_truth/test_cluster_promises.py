@@ -111,20 +111,20 @@ def test_a_plan_without_the_promise_gets_a_remark_on_the_missing_failover(tmp_pa
 
 
 @pytest.mark.parametrize(
-    ("behaviour", "settings", "verdict", "is_unread"),
+    ("behaviour", "nodes", "verdict", "is_unread"),
     [
-        ("has_an_empty_follower", "tags every-replica", "failed", False),
-        ("has_an_empty_follower", "", "passed", False),
-        ("has_a_follower_with_unreadable_keys", "tags every-replica", "inconclusive", False),
-        ("has_an_unreadable_follower", "tags every-replica", "inconclusive", False),
-        ("has_a_late_follower", "tags every-replica", "passed", False),
-        ("has_stale_followers", "tags every-replica", "passed", False),
-        ("healthy", "tags every-replica", "passed", True),
+        ("has_an_empty_follower", "", "failed", False),
+        ("has_an_empty_follower", "nodes n1, n2", "passed", False),
+        ("has_a_follower_with_unreadable_keys", "", "inconclusive", False),
+        ("has_an_unreadable_follower", "", "inconclusive", False),
+        ("has_a_late_follower", "", "passed", False),
+        ("has_stale_followers", "", "passed", False),
+        ("healthy", "", "passed", True),
     ],
 )
-def test_the_tag_reads_every_replica(tmp_path, behaviour, settings, verdict, is_unread):
-    run = "run traffic for 2s"
-    summary = summary_of(tmp_path, behaviour, settings=settings, run=run, check=DURABLE)
+def test_the_final_reads_ask_every_replica(tmp_path, behaviour, nodes, verdict, is_unread):
+    run, load = "run traffic for 2s", f"clients 3\nthink 100ms\n{nodes}"
+    summary = summary_of(tmp_path, behaviour, load=load, run=run, check=DURABLE)
 
     assert summary.verdict == verdict, summary.because
     assert any("data of n2, n3 was not checked" in each for each in summary.remarks) == is_unread
@@ -135,11 +135,12 @@ def test_the_tag_reads_every_replica(tmp_path, behaviour, settings, verdict, is_
     [("partition n3 | others", False), ("lose unsynced writes of n3\nstart n3", True)],
 )
 def test_only_a_fault_that_lasts_excuses_a_silent_replica(tmp_path, fault, is_doubted):
-    parts = {"settings": "tags every-replica", "run": f"run traffic for 2s\n{fault}"}
+    parts = {"run": f"run traffic for 2s\n{fault}"}
     summary = summary_of(tmp_path, "has_an_unreadable_follower", check=DURABLE, **parts)
 
     assert any("n3 failed final reads" in e.measured for e in summary.expectations) == is_doubted
-    assert any("data of n3 was not checked" in each for each in summary.remarks)
+    unchecked = "n3" if is_doubted else "single nodes"
+    assert any(f"data of {unchecked} was not checked" in each for each in summary.remarks)
 
 
 COUNTING = """client counters over http on port http {
@@ -156,9 +157,7 @@ workload counting on store {
 
 def test_a_silent_replica_also_leaves_a_total_undecided(tmp_path):
     parts = {"run": "run counting for 2s", "check": "history is counter-total", "more": COUNTING}
-    summary = summary_of(
-        tmp_path, "has_an_unreadable_follower", settings="tags every-replica", **parts
-    )
+    summary = summary_of(tmp_path, "has_an_unreadable_follower", **parts)
 
     assert summary.verdict == "inconclusive"
     assert "n3 failed final reads" in summary.because

@@ -87,7 +87,7 @@ def test_only_a_hunt_watches_a_missed_bound_for_as_long_again(
     monkeypatch.setattr(missed_deadlines, "traits_of", lambda _: SimpleNamespace(simulated=False))
     case = Case("breaks=all", after='eventually within 30s call api.read("a")')
 
-    [missed] = replace(case, is_tagged=is_finding).run(project).summary.expectations
+    [missed] = replace(case, is_hunted=is_finding).run(project).summary.expectations
 
     assert missed.measured.endswith(f"still not true after {seconds}.0 s")
 

@@ -47,24 +47,17 @@ class Example:
 
 
 EXAMPLES = {
-    "left down": Example(
-        table.LEFT_DOWN,
-        APP.plus(timeline="at 2s crash db.n1"),
-        "recovery of store was not checked: {line} leaves db.n1 down until the load ends",
-        "crash db.n1",
-        {
-            "another node": PAIR.plus(timeline="at 3s crash store.n2"),
-            "with the tag": replace(RUINED, timeline="at 2s crash store.n1", is_tagged=True),
-        },
-    ),
     "never healed": Example(
         table.NEVER_HEALED,
-        Case(timeline="at 2s pause store.n1"),
-        "recovery of store was not checked: {line} lasts until the load ends",
-        "pause store.n1",
+        APP.plus(timeline="at 2s crash db.n1 for good"),
+        "recovery of store was not checked: {line} is not healed by the plan",
+        "crash db.n1",
         {
-            "another node": PAIR.plus(timeline="at 3s pause store.n2"),
-            "a fault that healed": RUINED.plus(timeline="at 1s slow links of store.n1 by 5ms"),
+            "another node": PAIR.plus(timeline="at 3s crash store.n2 for good"),
+            "until the block ends": APP.plus(timeline="at 2s crash db.n1"),
+            "started again": replace(
+                RUINED, timeline="at 2s crash store.n1 for good", after="start store.n1"
+            ),
         },
     ),
     "damaged files": Example(
@@ -171,6 +164,7 @@ EXAMPLES = {
         "it may block or be refused in a healthy service",
         "",
         {
+            "a server error": QUEUE.plus(traits="breaks=enqueue"),
             "all operations": QUEUE.plus(traits="breaks=all"),
             "another operation": replace(
                 QUEUE, traits="breaks=enqueue,write", mix="read 40%, write 30%, enqueue 30%"
@@ -281,8 +275,8 @@ def test_a_later_restart_does_not_excuse_errors_that_outlasted_the_bound(project
 
 
 @pytest.mark.parametrize("traits", ["breaks=all", "breaks=all error=hang", "breaks=key"])
-def test_a_failure_with_the_tag_has_a_line_of_the_plan(project, traits):
-    case = Case(traits, is_tagged=True)
+def test_a_failure_in_a_hunt_has_a_line_of_the_plan(project, traits):
+    case = Case(traits, is_hunted=True)
 
     summary = case.run(project).summary
 

@@ -71,6 +71,40 @@ def test_a_load_that_ends_at_the_heal(project, rng, system):
     check(project, system, replace(drawn(system, rng), length="2501ms"))
 
 
+SPELLINGS_OF_A_RESTART = {
+    "with a duration": {},
+    "until the block ends": {"timeline": "at 2s crash store.n1"},
+    "a stop": {"timeline": "at 2s stop store.n1"},
+    "after the load": {"timeline": "", "after": "crash store.n1 for 1s"},
+    "until the scenario ends": {"timeline": "", "after": "crash store.n1"},
+    "a restart": {"timeline": "", "after": "restart store.n1"},
+}
+AFTER_A_RESTART = {
+    "writes get 500": ("ruined", Case("breaks=write")),
+    "writes get 409": ("ruined", Case("breaks=write error=409")),
+    "one of two nodes": ("ruined", Case("breaks=write", nodes=2)),
+    "a queue gets 500": (
+        "ruined",
+        Case(
+            "breaks=enqueue",
+            client='enqueue(v) POST "/enqueue/q" json { value: v }',
+            mix="read 50%, enqueue 50%",
+        ),
+    ),
+    "prompt": ("prompt", Case(nodes=2)),
+    "slow": ("slow", Case("breaks=all until=50")),
+    "conflicts for a while": ("slow", Case("breaks=write error=409 until=50")),
+    "sold out": ("prompt", Case("breaks=write quota=50 error=409 until=0")),
+    "a tag is only a tag": ("slow", Case("breaks=all until=50", before="tags serves-again")),
+}
+
+
+@pytest.mark.parametrize("spelling", SPELLINGS_OF_A_RESTART)
+@pytest.mark.parametrize(("system", "case"), AFTER_A_RESTART.values(), ids=AFTER_A_RESTART)
+def test_another_spelling_of_the_restart(project, system, case, spelling):
+    check(project, system, replace(case.plus(before=IDLE), **SPELLINGS_OF_A_RESTART[spelling]))
+
+
 # --- law 1: a healthy cluster with the same node names ---
 
 SIDE_LOAD = f"""
@@ -110,8 +144,8 @@ def test_a_called_cluster_with_the_same_node_names(project, rng, system):
     check(project, system, case.plus(after=calls))
 
 
-LATE = Case("breaks=all until=20", is_tagged=True)
-"""It recovers between the bound for one node and that for several."""
+LATE = Case("breaks=all until=20", is_hunted=True)
+"""It recovers between a hunt's bound for one node and that for several."""
 
 
 @pytest.mark.parametrize(
@@ -191,9 +225,7 @@ IDLE = 'allow idle-faults "the other cluster is not under test"'
 def test_a_change_that_concerns_only_another_cluster(project, rng, change, system):
     traits, lines = ELSEWHERE[change]
     case = with_other(drawn(system, rng), rng, traits, "mortal" * (change == "an exit"))
-    # With the tag, the other cluster would have to recover too.
-    is_tagged = case.is_tagged and not (traits and system in HEALTHY)
-    case = replace(case.plus(**lines), is_tagged=is_tagged, before=IDLE)
+    case = replace(case.plus(**lines), before=IDLE)
     # A skipped fault was not tested, and the window `after heal` is empty while a node is down.
     is_skipped = change == "a trigger that never fires"
     is_empty = (change, system) == ("an expected outage", "dependency left down")
@@ -288,7 +320,6 @@ ABSENCES = {
     "a retired leader": {"timeline": "at 2s crash n1 for good"},
     "an isolated follower": {"timeline": "at 2s isolate n3 for good"},
     "between two loads": {"before": "run traffic for 2s\n stop n3"},
-    "with the tag": {"before": "tags serves-again", "timeline": "at 2s stop n3 for good"},
 }
 RETIRED = GROUP.plus(**ABSENCES["a retired follower"])
 
@@ -369,17 +400,15 @@ PAUSED = Case(timeline="at 2s pause n1 for 1s", after="expect ready(store)")
 @pytest.mark.parametrize("quota", ["breaks=write quota=30", "key_quota=8", "key_quota=3"])
 @pytest.mark.parametrize(
     "change",
-    [{}, {"stress": "on"}, {"is_tagged": True, "protocol": "flow"}],
-    ids=["declared", "stress", "tagged"],
+    [{}, {"stress": "on"}, {"protocol": "flow"}],
+    ids=["declared", "stress", "flow"],
 )
 def test_a_quota_is_no_outage(project, error, quota, change):
     check(project, "rate limiter", replace(PAUSED, traits=f"{quota} error={error}", **change))
 
 
-def test_a_quota_that_a_tagged_flow_has_used_up_before_the_heal(project):
-    case = replace(
-        PAUSED, traits="breaks=write quota=10 error=429", is_tagged=True, protocol="flow"
-    )
+def test_a_quota_that_a_flow_has_used_up_before_the_heal(project):
+    case = replace(PAUSED, traits="breaks=write quota=10 error=429", protocol="flow")
 
     check(project, "rate limiter", case)
 
@@ -393,7 +422,6 @@ def test_refusals_that_would_not_last_without_the_fault_excuse_nothing(project, 
 
 COUNTEREXAMPLES = {
     "a key that works now and then": ("only one key", Case("breaks=key moment=every:10")),
-    "the same with the tag": ("only one key", Case("breaks=key moment=every:10", is_tagged=True)),
     "404 after a few of them": (
         "ruined after occasional errors",
         Case("breaks=all noise=random:4 error=404", load=CLOSED_LOOP, seed=621),

@@ -157,7 +157,7 @@ def failing(*violations: TrialViolation) -> TrialResult:
 
 def test_a_failure_is_saved_as_it_ran_and_shown_before_any_other_run() -> None:
     hunt = Hunt()
-    trial = replace(hunt.episode("crashes", "restarts"), must_serve=True)
+    trial = hunt.episode("crashes", "restarts")
 
     hunt.submit(trial, hunt.unready)
 

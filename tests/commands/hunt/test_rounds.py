@@ -106,7 +106,7 @@ def in_rounds(bugs: str, *faults: str, check: str = f"{ONCE} within 10s") -> Tri
     for kind, node in map(str.split, faults):
         schedule = (ScheduledFault(1000, 300, (n.Fault(GENERATED, kind, (name(node),)),)),)
         episode = Episode(RESTART, "web")
-        rounds.append(Trial(base, schedule, 3000, 1, must_serve=True, episode=episode))
+        rounds.append(Trial(base, schedule, 3000, 1, episode=episode))
     return replace(rounds[-1], earlier=tuple(rounds[:-1]), reports_rounds=True)
 
 
@@ -200,7 +200,7 @@ def test_a_query_that_times_out_until_the_end_is_a_failure(check: str) -> None:
 @pytest.mark.parametrize("step", ["", "wait until call results.items() on web within 2s"])
 def test_recovery_is_judged_before_a_fault_for_good_is_healed(planc: Planc, step: str) -> None:
     load = "run traffic for 3s { at 1s isolate app for good }"
-    write("", f"tags serves-again, in-rounds\n  {load}\n  {step}\n  heal")
+    write("", f"tags in-rounds\n  {load}\n  {step}\n  heal")
     planc("run", "plans/p.plan")
     assert ResultKind.NOT_SERVING in [each.kind for each in only_summary().expectations]
 

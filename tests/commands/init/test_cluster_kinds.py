@@ -152,7 +152,6 @@ def test_the_only_client_of_a_failure_point_leaves_a_follower_that_refuses():
     head = PLAN.read_text().partition("\nscenario")[0].replace("clients 6", "operations 20")
     scenario = """
 scenario "s" {
-  tags serves-again
   wait 1s
   crash n1 for 5s
   wait 2s
@@ -161,8 +160,8 @@ scenario "s" {
   expect availability == 100%
 }
 """
-    PLAN.write_text(head + scenario)
+    PLAN.write_text(head.replace('plan "', 'plan "Found by a hunt: ') + scenario)
 
     assert verdict() == "passed"
-    PLAN.write_text(head + scenario.replace("tags serves-again", ""))
+    PLAN.write_text(head + scenario)
     assert verdict() != "passed"

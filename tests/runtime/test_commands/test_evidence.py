@@ -157,8 +157,10 @@ def test_a_load_generator_can_serve_other_checks(project, monkeypatch, plant, ve
 
 @pytest.mark.usefixtures("_namespaces")
 def test_a_hunt_cannot_use_a_command_that_cannot_fail(project):
-    body = f"tags serves-again\n{RESTART}"
-    summary = judge(project, "inconclusive", BLIND, f"{BROWSE} careless /", body)
+    text = plan(f"{BROWSE} careless /", RESTART).replace('plan "', 'plan "Found by a hunt: ', 1)
+    [summary] = ran(project, text, on="local")
+    assert summary.verdict == "inconclusive", summary.because
+    assert BLIND in summary.because
     assert summary.expectations[-1].kind == "suite_unusable"
 
 

@@ -50,7 +50,7 @@ def test_a_command_observes_its_faults(capsys):
 def test_a_finding_keeps_the_rules_of_the_hunt():
     stats, _, _ = hunt(lambda e: FAILED if place(e) == "db restarts" else PASSED, plan=plan())
     assert exit_status(stats) == 1
-    assert "serves-again" in findings()[0].read_text()
+    assert "Found by a hunt: " in findings()[0].read_text()
     assert main(["check"]) == 0
 
 

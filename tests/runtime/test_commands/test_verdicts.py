@@ -13,7 +13,9 @@ from planc_runtime.optional.suites import runner
 
 pytestmark = pytest.mark.system
 LOAD = "run tests for 400ms { crash db1 }\n"
-HUNT = f"tags serves-again\n{LOAD}"
+HUNTED = "# as in a hunt\n"
+"""The first line of a body whose plan gets the title of a finding."""
+HUNT = HUNTED + LOAD
 
 
 @pytest.fixture(autouse=True)
@@ -23,7 +25,8 @@ def _namespaces():
 
 
 def run(project, command, body="run tests", settings="", **options):
-    text = 'plan "p"\nuse "shop.plan"\nworkload tests on api {\n'
+    title = "Found by a hunt: p" if body.startswith(HUNTED) else "p"
+    text = f'plan "{title}"\nuse "shop.plan"\nworkload tests on api {{\n'
     text += f'  command "{command}"\n  {settings}\n}}\n'
     return ran(project, f'{text}scenario "s" {{\n{body}\n}}\n', **{"on": "local", **options})[0]
 
@@ -46,7 +49,7 @@ def run(project, command, body="run tests", settings="", **options):
         ("order once", HUNT, None, "inconclusive", "cannot pass twice"),
         (
             "untidy",
-            "tags serves-again\nrun tests\ncrash db1\nrun tests\nheal",
+            HUNTED + "run tests\ncrash db1\nrun tests\nheal",
             None,
             "inconclusive",
             "left data behind",

@@ -64,7 +64,6 @@ def run(*statements: str) -> str:
 
 CRASH = "at 2s crash n1 for 1s"
 CRASHED = run(CRASH)
-TAG = "tags serves-again\n"
 TABLE = "cases\n| d |\n| 1s |\n| 9s |\n"
 
 Edit = tuple[str, str, str]
@@ -80,30 +79,15 @@ def after(statement: str, body: str = CRASHED) -> Edit:
 
 
 EXEMPTING: dict[table.Exemption, list[Edit]] = {
-    table.LEFT_DOWN: [
-        (CRASHED, "n1 for 1s", "n1"),
-        (CRASHED, "n1 for 1s", "n1 for 8s"),
-        (CRASHED, "n1 for 1s", "n1 for 1s..9s"),
-        (CRASHED + run(), "n1 for 1s", "n1 for good"),
-        (run("at 2s crash n1", "at 3s start n1"), "at 3s start n1", ""),
-        (run("at 3s heal", "at 2s stop all of store"), "at 3s heal", ""),
-        (run("at 2s crash n1 for outage"), "= 1s", "= 20s"),
-        (run("at 2s down(1s)"), "down(1s)", "down(4s)"),
-        (run("at 2s down(1s)"), "time * 2", "time * 9"),
-        (run("repeat every 4s { crash n1 for 1s }"), "n1 for 1s", "n1 for 3s"),
-        (run("at 2s crash n1, n2", "at 3s start n1"), "at 3s start n1", ""),
-        (TABLE + run("at 2s crash n1 for d", "at 3s heal"), "at 3s heal", ""),
-        (CRASHED.replace(" for 10s", ""), "n1 for 1s", "n1 for 5s"),
-        after("crash n1"),
-    ],
     table.NEVER_HEALED: [
-        (run("at 2s isolate n1 for 1s"), "n1 for 1s", "n1"),
-        (run("at 2s isolate n1 for 1s") + "pause n2 for 1s", "n1 for 1s", "n1"),
-        (run("at 2s pause n1", "at 3s resume n1"), "at 3s resume n1", ""),
+        (CRASHED, "n1 for 1s", "n1 for good"),
+        (CRASHED + run(), "n1 for 1s", "n1 for good"),
+        (run("at 2s isolate n1 for 1s"), "n1 for 1s", "n1 for good"),
+        after("crash n1 for good"),
     ],
     table.DAMAGED_FILES: [
         beside(f"at 1s {FLIP} n1"),
-        beside('at 1s truncate "*" of n1', TAG + CRASHED),
+        beside('at 1s truncate "*" of n1'),
         beside(f"at 1s {FLIP} n2", run(f"at 1s {FLIP} n1", CRASH)),
         beside(f"at 1s {FLIP} any 1 of store", run(f"at 1s {FLIP} any 1 of store", CRASH)),
         (run(f"at 1s {FLIP} n1"), "of n1", "of n1, n2"),
@@ -137,17 +121,10 @@ EXEMPTING: dict[table.Exemption, list[Edit]] = {
     table.RESTARTED: [
         beside("at 5s restart n1"),
         beside("at 5s crash n2 for 1s"),
-        after("restart n1", TAG + run("at 2s isolate n1 for 1s")),
-    ],
-    table.FAILS_WITHOUT_FAULT: [
-        ("run tests", "run tests", TAG + "run tests"),
-        ("run tests", "tags shop", "tags shop, serves-again"),
+        after("restart n1", run("at 2s isolate n1 for 1s")),
     ],
 }
 ALREADY_REPORTED: list[tuple[table.Exemption, Edit]] = [
-    (table.LEFT_DOWN, (CRASHED, "at 2s", "at 9500ms")),
-    (table.LEFT_DOWN, (CRASHED, "for 10s", "for 3s")),
-    (table.LEFT_DOWN, (TABLE + run("at 2s crash n1 for d"), "| 1s |", "| 8s |")),
     (table.EXITED, (CRASHED, "run load", "mortal\nrun load")),
     (table.FOLLOWER, (CRASHED, "  operations", "  nodes n1\n  operations")),
     (table.SYNC_IN_DOUBT, (run("at 1s fail fsync of n1 for 500ms", CRASH), CRASH, "")),
@@ -158,8 +135,7 @@ STRENGTHENING: list[Edit] = [
     (CRASHED, "n1 for 1s", "n1 for 7s"),
     (CRASHED, "n1 for 1s", "n1, n2 for 1s"),
     (CRASHED, "for 10s", "for 20s"),
-    (CRASHED, "run load", TAG + "run load"),
-    (TAG + CRASHED, "n1 for 1s", "n1"),
+    (CRASHED, "n1 for 1s", "n1"),
     (CRASHED + run(), "n1 for 1s", "n1"),
     (run("at 2s crash n1 for 9s"), "for 9s", "for 20s"),
     (run("at 2s crash n1 for d").replace("run", TABLE + "run"), "| 9s |", "| 9s |\n| 20s |"),
@@ -177,7 +153,6 @@ STRENGTHENING: list[Edit] = [
     after(f"expect {READ} has code >= 400 and code < 500"),
     after(f"expect {READ} has error == none"),
     after(f"expect {READ} fails\nexpect {READ} has code == 200"),
-    after(f"expect {READ} has code == 500", TAG + CRASHED),
     after(f"repeat 2 times {{ let r = {HTTP}\n expect r.status == 200 }}"),
     after("expect availability == 100%"),
     after("expect availability after heal >= 99%"),
@@ -224,12 +199,20 @@ def test_a_weakening_names_the_exemption_that_it_adds(
     assert caveat_of(exemption) in change.subject
 
 
-def test_removing_the_tag_is_weaker(tmp_path: Path) -> None:
-    assert [e.verdict for e in changes(tmp_path, (TAG + CRASHED, TAG, ""))] == [Verdict.WEAKER]
+def test_removing_the_local_read_is_weaker(tmp_path: Path) -> None:
+    local = 'local_read(k) GET "/local/{k}"'
+    plan = PLAN.replace("BODY", CRASHED).replace("  read(k)", f"  {local}\n  read(k)", 1)
+    for name, text in (("old", plan), ("new", plan.replace(local, ""))):
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "p.plan").write_text(text)
+
+    comparison = compare(*snapshots(str(tmp_path / "old"), str(tmp_path / "new")))
+
+    assert [each.verdict for each in comparison.changes] == [Verdict.WEAKER]
 
 
 def test_a_fallback_of_triggers_is_weaker(tmp_path: Path) -> None:
-    edit = (TAG + CRASHED, TAG, "tags serves-again, neighbouring-steps\n")
+    edit = (CRASHED, "run load", "tags neighbouring-steps\nrun load")
 
     assert [each.verdict for each in changes(tmp_path, edit)] == [Verdict.WEAKER]
 

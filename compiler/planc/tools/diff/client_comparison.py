@@ -20,7 +20,7 @@ from planc.tools.diff.change import (
 from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.flow_comparison import compare_flows
 from planc.tools.diff.strictness import field
-from planc_vocabulary.operation_verbs import VERBS
+from planc_vocabulary.operation_verbs import LOCAL_READ, VERBS
 from planc_vocabulary.protocols import get_protocol
 
 NOT_CHECKED = stricter_edit_caveats.always(
@@ -61,6 +61,8 @@ def compare_operations(differ: Differ, old: m.Client, new: m.Client) -> None:
             verdict = _compare_operation(differ, a, b, new) if a and b else DIFFERENT
             if not (a and b) and _needs_mention(differ, old, new, (before | after)[name]):
                 verdict = NEUTRAL
+            if not (a and b) and name == LOCAL_READ:
+                verdict = STRONGER if b else WEAKER
             if a and b and _only_renames_parameters(differ, a, b, new):
                 verdict = NEUTRAL
             failure_condition_changed = (

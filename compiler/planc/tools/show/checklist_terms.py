@@ -108,7 +108,7 @@ def _terms_of_tags(tags: Mapping[str, VerdictTag]) -> Iterator[Term]:
 
 
 def name_in(line: str) -> str:
-    """Return the name in a line of the checklist, or in a phrase such as `tags serves-again`."""
+    """Return the name in a line of the checklist, or in a phrase such as `tags in-rounds`."""
     words = line.partition(":")[0].split()
     has_role = len(words) > 1 and words[0] in (*Role, "tags")
     return " ".join(words[has_role:])

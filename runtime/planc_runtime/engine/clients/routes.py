@@ -40,7 +40,10 @@ class Route:
 
     def omits(self, node: str | None) -> bool:
         """Return whether no load could have sent such a request to the node that has answered."""
-        return self.is_unused or (bool(node and self.nodes) and node not in self.nodes)
+        return self.is_unused or self.leaves_out(node)
+
+    def leaves_out(self, node: str | None) -> bool:
+        return bool(node and self.nodes) and node not in self.nodes
 
 
 def nodes_of_loads(workload: Workload, phases: RunPhases) -> set[str]:

@@ -7,7 +7,7 @@ that acknowledges the probe but never returns it does serve, and is losing write
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Iterator, Sequence
+from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -46,7 +46,6 @@ from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.plan.entities import Client, Workload
-from planc_vocabulary.hunt_faults import EVERY_REPLICA
 from planc_vocabulary.operation_verbs import STEPS
 
 _STORING_VERBS = frozenset({"write", "cas", "append"})
@@ -69,6 +68,8 @@ class FinalReads:
     faults: ActiveFaults
     probe_lags: list[Lag] = field(default_factory=list)
     """What the probes have waited out since the plan last changed the system."""
+    replica_doubts: list[str] = field(default_factory=list)
+    """The replicas that should have answered the latest final reads, and did not."""
     _retry_times: dict[float, RetryTime] = field(default_factory=dict)
     """One for all reads after each load or fault."""
 
@@ -79,6 +80,7 @@ class FinalReads:
         """
         reasons = [] if self.phases.workloads else ["no workload was run"]
         unavailable: set[tuple[str, Client]] = set()
+        self.replica_doubts.clear()
         for workload in self._executed_workloads():
             reader = self._reader(workload)
             if reader is None:
@@ -97,9 +99,8 @@ class FinalReads:
             server = probe.node or self._known_server(workload, reader)
             for node in [each.node for each in reader.endpoints] if each_node else [None]:
                 await reader.beginning_at(server).read(written, node, optional=optional)
-            if EVERY_REPLICA in self.config.declaration.all_tags and not each_node:
-                reference = self.oplog.history.operations[first:]
-                reasons += await self._read_each_replica(reader, reference)
+            if not each_node:
+                await self._read_each_replica(reader, self.oplog.history.operations[first:])
             if not probe.read_back:
                 self._void_reserved_reads(workload)
         return reasons[0] if reasons else None
@@ -120,16 +121,17 @@ class FinalReads:
         own = sent & workload.client.operations.keys()
         return bool(own) and all(is_read_only(workload.client, each) for each in own)
 
-    async def _read_each_replica(
-        self, reader: KeyReader, reference: Sequence[Recorded]
-    ) -> list[str]:
-        from planc_runtime.engine.evidence.replica_reads import read_each_replica
+    async def _read_each_replica(self, reader: KeyReader, reference: Sequence[Recorded]) -> None:
+        if len(reader.endpoints) < 2:
+            return
+        from planc_runtime.engine.evidence.replica_reads import ReplicaReads
 
-        report = await read_each_replica(reader, reference, [e.record for e in self.faults.all])
+        faults = [each.record for each in self.faults.all]
+        report = await ReplicaReads(reader, faults, self.phases).compare_with(reference)
         for remark in report.remarks:
             if remark not in self.recorder.summary.remarks:
                 self.recorder.summary.remarks.append(remark)
-        return report.doubts
+        self.replica_doubts.extend(report.doubts)
 
     def _never_acknowledged(self, workload: Workload, keys: Sequence[Arguments]) -> set[Arguments]:
         """Return the keys that may not exist, so that no retry would make them readable."""
@@ -162,8 +164,11 @@ class FinalReads:
     async def read_finals_of_calls(self, *, each_node: bool) -> None:
         """In a scenario without a load, read every key that calls changed into its history."""
         for reader, written in self._call_readers():
+            first = len(self.oplog.history)
             for node in [each.node for each in reader.endpoints] if each_node else [None]:
                 await reader.read(written, node)
+            if not each_node:
+                await self._read_each_replica(reader, self.oplog.history.operations[first:])
 
     async def read_survivors(self, retry_for: float) -> None:
         """Read the data that should have survived the faults: a load's reserved keys, or else all
@@ -229,6 +234,9 @@ class FinalReads:
         self, cluster: str, client: Client, history: History, stream: tuple[Any, ...]
     ) -> KeyReader:
         endpoints = self.client_factory.endpoints_of(client, cluster)
+        loads = [e for e in self.phases.workloads if e.client is client and e.on.name == cluster]
+        limits = [nodes_of_loads(each, self.phases) for each in loads]
+        nodes = set[str]().union(*limits) if all(limits) else set()
         return KeyReader(
             self.config,
             self.world,
@@ -241,7 +249,7 @@ class FinalReads:
             history,
             stream,
             self._retry_time(),
-            Route(client, endpoints),
+            Route(client, endpoints, nodes),
             "",
         )
 
@@ -363,9 +371,21 @@ class FinalReads:
                         probed.add(reader.client)
                         self._record_lag(await reader.probe(SILENCE_TIMEOUT))
                         await reader.read([(write.key,)], retry_for=0.0)
+            if turn is None:
+                await self._read_called_at_replicas(cluster, history, readers)
             self._add_to_main_history(history)
             found += [history] if last else []
         return found
+
+    async def _read_called_at_replicas(
+        self, cluster: str, history: History, clients: Mapping[Hashable, Client]
+    ) -> None:
+        """Repeat the final reads of calls at each replica. `clients` has the reader of each key."""
+        finals = list(history.of_operation("final_read"))
+        for client in dict.fromkeys(clients[canonical(each.key)] for each in finals):
+            reader = self._reader_on(cluster, client, history, ("final reads", client.name))
+            own = [each for each in finals if clients[canonical(each.key)] is client]
+            await self._read_each_replica(reader, own)
 
     def _add_to_main_history(self, of_calls: History) -> None:
         """Copy the final reads of the keys whose calls the properties of the history cover."""

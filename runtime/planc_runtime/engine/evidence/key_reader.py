@@ -38,7 +38,7 @@ from planc_runtime.plan.entities import Client, Operation
 from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.additions import Added
 from planc_vocabulary.cluster_tag import ClusterTag
-from planc_vocabulary.operation_verbs import STEPS
+from planc_vocabulary.operation_verbs import LOCAL_READ, STEPS
 
 RECOVERY_TIMEOUT = 15.0
 """Seconds in which a healed cluster must serve again."""
@@ -110,17 +110,30 @@ class KeyReader:
         return read
 
     @property
+    def local_read(self) -> Operation | None:
+        """The read that a node answers from its own copy, if it can stand for the usual one."""
+        local = self.client.operations.get(LOCAL_READ)
+        if local is None or len(local.parameters) != len(self.read_operation.parameters):
+            return None
+        return local if local.meaning.verb == "read" else None
+
+    @property
     def running_nodes(self) -> list[str]:
         nodes = self.client_factory.topology.nodes_of(self.cluster_tag.name or "")
         running = {node.name for node in nodes if node.running}
         return [each.node for each in self.endpoints if each.node in running]
 
     @property
+    def serving_nodes(self) -> list[str]:
+        """The running nodes, without those that the `nodes` of the loads leave out."""
+        return [each for each in self.running_nodes if not self.route.leaves_out(each)]
+
+    @property
     def replicas(self) -> list[str]:
         """The nodes at which the client may read, or none if it has to find a certain one."""
         if not may_choose_node(self.client):
             return []
-        running = self.running_nodes
+        running = self.serving_nodes
         usable = (each for each in self.endpoints if not (each.is_replica and each.is_replica()))
         return [each.node for each in usable if each.node in running]
 
@@ -128,8 +141,15 @@ class KeyReader:
         """Return a reader that tries a given node first."""
         return replace(self, endpoints=sorted(self.endpoints, key=lambda each: each.node != node))
 
+    @property
+    def _usual_endpoints(self) -> Sequence[Endpoint]:
+        """Those that the loads could choose, unless all are down or the leader may be elsewhere."""
+        if not self.serving_nodes or any(each.leads for each in self.endpoints):
+            return self.endpoints
+        return [each for each in self.endpoints if not self.route.leaves_out(each.node)]
+
     def _connect(self, node: str | None = None) -> Connection:
-        endpoints = [each for each in self.endpoints if each.node == node] or self.endpoints
+        endpoints = [each for each in self.endpoints if each.node == node] or self._usual_endpoints
         spec, rng = self.client_factory.client_spec(self.client), self.config.rng(*self.stream)
         if spec.route == "each" and node is None:
             # That route resends nothing, so a write and its read could never both find a leader.
@@ -277,8 +297,9 @@ class KeyReader:
             operation = self.history.begin(Recorded(-1, process, "final_read", args, now, now))
             operation.cluster_tag = self.cluster_tag
             self.config.added[Added.FINAL_READ] += 1
-            is_avoided = self.route.avoids(node)
-            reply, absent = await self._ask(connection, args)
+            local = self.local_read if node else None
+            is_avoided = local is not None or self.route.avoids(node)
+            reply, absent = await self._ask(connection, local or self.read_operation, args)
             complete_operation(operation, reply, self.world, self.oplog, self.history)
             operation.node = operation.node or node
             if is_avoided or self.route.omits(operation.node):
@@ -292,9 +313,10 @@ class KeyReader:
             await asyncio.sleep(PAUSE)
             self.retry_time.left -= self.world.now() - now
 
-    async def _ask(self, connection: Connection, args: Arguments) -> tuple[Reply, bool]:
+    async def _ask(
+        self, connection: Connection, read: Operation, args: Arguments
+    ) -> tuple[Reply, bool]:
         """Return the reply to one read, and whether it says that the key was not found."""
-        read = self.read_operation
         if read.meaning.verb == "txn":
             reply = await connection.invoke(read.name, ([[STEPS["read"], *args, None]],))
             return _as_reply_to_read(reply), False

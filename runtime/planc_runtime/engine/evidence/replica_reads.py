@@ -1,27 +1,32 @@
-"""The final reads at each replica, which the tag `every-replica` adds."""
+"""The final reads at each replica, which show a write that only some of the nodes have lost."""
 
 from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Hashable, Iterable, Sequence
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any
+from math import inf
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.engine.clients.factory import may_choose_node
-from planc_runtime.engine.evidence.key_reader import PAUSE, RECOVERY_TIMEOUT, KeyReader
+from planc_runtime.engine.evidence.key_reader import PAUSE, Arguments, KeyReader, RetryTime
+from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import OFF_ROUTE
 from planc_runtime.history.windows import CONVERGENCE
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.results.summary import FaultSummary
-from planc_vocabulary.faults import DAMAGING
+from planc_vocabulary.faults import DAMAGING, FAULTS, HEALED_BY_START
+from planc_vocabulary.operation_verbs import LOCAL_READ
 
+_START = 60.0
+"""Seconds in which a replica must answer its first read. A recovery gets as many."""
 _REJOIN = 3.0
-"""Seconds for which a replica may refuse reads that another follower answers."""
-_Keys = Sequence[tuple[Any, ...]]
+"""Seconds for which a replica that answers may still refuse some of the keys."""
+_Reads = dict[Hashable, Operation]
+"""The last successful read of each key."""
 
 
 @dataclass(slots=True)
@@ -31,110 +36,147 @@ class ReplicaReport:
     """Why the checks of the final state cannot pass."""
 
 
-async def read_each_replica(
-    reader: KeyReader, reference: Sequence[Operation], faults: Sequence[FaultSummary]
-) -> ReplicaReport:
-    """Repeat some final reads at each running node.
+@dataclass(frozen=True, slots=True)
+class ReplicaReads:
+    reader: KeyReader
+    faults: Sequence[FaultSummary]
+    phases: RunPhases
+    _answers: dict[str, _Reads] = field(default_factory=dict)
+    """For each node that was asked. They include the answers to which it has redirected."""
+    _report: ReplicaReport = field(default_factory=ReplicaReport)
 
-    Only the answers that differ enter the history, where the checkers judge them. A follower
-    that refuses by design thus leaves no key unread.
-    """
-    report, name_of = ReplicaReport(), reader.cluster_tag.display_name
-    answered = {canonical(read.key): read for read in reference if read.outcome is Outcome.OK}
-    keys = [read.args for read in answered.values()]
-    reads = await _answers_of_each(reader, keys) if keys else {}
-    followers_serve = sum(map(bool, reads.values())) > 1
-    for node, own in reads.items():
-        must_answer = followers_serve and not _may_be_silent(reader, node, faults)
-        if must_answer and not own and (error := await _lasting_error(reader, keys[0], node)):
-            report.doubts.append(
-                f"{name_of(node)} failed final reads that several other nodes answered: {error}"
+    async def compare_with(self, reads: Sequence[Operation]) -> ReplicaReport:
+        """Repeat some final reads at each node that serves the client.
+
+        Only the answers that differ enter the history, where the checkers judge them. A follower
+        that refuses by design thus leaves no key unread.
+        """
+        reference, nodes = _successes(reads), self.reader.serving_nodes
+        if not reference:
+            return self._report
+        if fault := next(filter(self._may_hold_back, self.faults), None):
+            self._report.remarks.append(
+                f"the data of single nodes was not checked, because {fault.line} is not healed"
             )
-    # The lag of a follower that the client never reads from is no stale read.
-    deadline = reader.world.now() + (0.0 if may_choose_node(reader.client) else CONVERGENCE)
-    for node, own in reads.items():
-        if own or followers_serve:
-            own.extend(await _answers(reader, _unread(own, answered), node, _REJOIN))
-        if own and (unread := _unread(own, answered)):
-            report.doubts.append(
-                f"{name_of(node)} answered some final reads, but failed {len(unread)} that "
-                "another node answered"
+            return self._report
+        self._answers.update({node: {} for node in nodes})
+        # The nodes are asked side by side, so that a silent one does not hold up the others.
+        await run_concurrently(self._ask(node, _arguments(reference)) for node in nodes)
+        # Each node of a sharded store may refuse the keys of the others.
+        complete = [node for node in nodes if len(self._own(node)) == len(reference)]
+        followers_serve = len(complete) > 1 or self._did_followers_serve()
+        expected = [e for e in nodes if followers_serve or self._own(e)] if complete else []
+        if self.reader.local_read is not None:
+            expected = nodes
+        await run_concurrently(self._ask_for_the_rest(node, reference) for node in expected)
+        await run_concurrently(self._await_copy(node, reference) for node in nodes)
+        self._record_differences(reference)
+        self._remark_on_unchecked(nodes)
+        return self._report
+
+    def _may_hold_back(self, fault: FaultSummary) -> bool:
+        """Return whether a fault can still keep a running replica from catching up."""
+        if fault.end is not None or fault.kind in HEALED_BY_START or fault.kind not in FAULTS:
+            return False
+        names = {self._name(each.node) for each in self.reader.endpoints}
+        return FAULTS[fault.kind].lasts and not names.isdisjoint(fault.targets)
+
+    def _did_followers_serve(self) -> bool:
+        """Return whether every node that the load asked before its first fault gave answers."""
+        first_fault = min((each.start for each in self.faults), default=inf)
+        cluster, name = self.reader.cluster_tag.name, self.reader.read_operation.name
+        early = [
+            each
+            for each in self.reader.oplog.history
+            if each.workload and each.f == name and each.cluster == cluster
+            if each.completed is not None and each.completed < first_fault
+        ]
+        return len({each.node for each in early}) > 1 and all(each.served for each in early)
+
+    async def _ask(self, node: str, keys: Sequence[Arguments], retry_for: float = 0.0) -> str:
+        """Read some keys at a node, and return the error of the last read."""
+        trial = replace(self.reader, history=History(), retry_time=RetryTime(retry_for))
+        await trial.read(keys, node, retry_for)
+        self._answers[node] |= _successes(trial.history)
+        return next((each.error or "a refusal" for each in reversed(trial.history.operations)), "")
+
+    def _own(self, node: str) -> _Reads:
+        return {key: read for key, read in self._answers[node].items() if read.node == node}
+
+    async def _ask_for_the_rest(self, node: str, reference: _Reads) -> None:
+        """Give a node the time to start and to rejoin, and doubt one that keeps failing."""
+        answers, name = self._answers[node], self._name(node)
+        if not answers:
+            may_be_silent, first = self._may_be_silent(node), _arguments(reference)[:1]
+            error = await self._ask(node, first, _REJOIN if may_be_silent else _START)
+            if not (answers or may_be_silent):
+                self._report.doubts.append(
+                    f"{name} failed final reads that other nodes answered: {error}"
+                )
+        unread = [read.args for key, read in reference.items() if key not in answers]
+        await self._ask(node, unread, _REJOIN if answers else 0.0)
+        if answers and (count := len(reference.keys() - answers.keys())):
+            self._report.doubts.append(
+                f"{name} answered some final reads, but failed {count} that another node answered"
             )
-        last = await _after_convergence(reader, node, own, answered, deadline)
-        for read in last:
-            if canonical(read.value) != canonical(answered[canonical(read.key)].value):
-                read.ended = -1
-                reader.history.end(reader.history.begin(read))
-        if _differing(last, answered):
-            other = next(iter(answered.values())).display_node
-            report.remarks.append(f"the first final reads of {name_of(node)} and {other} differed")
-    if silent := [name_of(node) for node, own in reads.items() if not own]:
-        report.remarks.append(
-            f"the data of {', '.join(silent)} was not checked, because the final reads there "
-            "were refused or redirected"
-        )
-    return report
+
+    def _may_be_silent(self, name: str) -> bool:
+        """A spare or a retired node may be no member, and one with damaged files may refuse."""
+        nodes = self.reader.client_factory.topology.nodes_of(self.reader.cluster_tag.name or "")
+        node = next(each for each in nodes if each.name == name)
+        own = (each for each in self.faults if node.display_name in each.targets)
+        return node.spare or any(each.kind in DAMAGING or self._has_retired(each) for each in own)
+
+    def _has_retired(self, fault: FaultSummary) -> bool:
+        """Return whether the plan has stopped a node, which only the end of a block has started."""
+        ends = (block.end for block in self.phases.blocks)
+        return fault.kind == "stop" and any(fault.start < e <= (fault.end or inf) for e in ends)
+
+    async def _await_copy(self, node: str, reference: _Reads) -> None:
+        """Wait out the lag that the plan's own reads cannot see, because it is no stale read."""
+        now = self.reader.world.now
+        deadline = now() + CONVERGENCE
+        while now() < deadline:
+            differing = _differing(self._own(node), reference)
+            if not (hidden := [read.args for read in differing if OFF_ROUTE in read.extra]):
+                return
+            await asyncio.sleep(PAUSE)
+            await self._ask(node, hidden)
+
+    def _record_differences(self, reference: _Reads) -> None:
+        history = self.reader.history
+        found = [read for node in self._answers for read in _differing(self._own(node), reference)]
+        for read in sorted(found, key=lambda read: read.invoked):
+            read.ended = -1
+            history.end(history.begin(read))
+
+    def _remark_on_unchecked(self, nodes: Sequence[str]) -> None:
+        silent = [self._name(node) for node in nodes if not self._own(node)]
+        if silent:
+            self._report.remarks.append(
+                f"the data of {', '.join(silent)} was not checked, because the final reads there "
+                "were refused or redirected"
+            )
+        if len(nodes) - len(silent) > 1 and self.reader.local_read is None:
+            self._report.remarks.append(
+                "a node that forwards reads to another was not checked, because the client "
+                f"{self.reader.client.name} has no `{LOCAL_READ}`"
+            )
+
+    def _name(self, node: str) -> str:
+        return self.reader.cluster_tag.display_name(node)
 
 
-async def _answers_of_each(reader: KeyReader, keys: _Keys) -> dict[str, list[Operation]]:
-    """Ask the nodes side by side, so that a silent one does not hold up the others."""
-    reads: dict[str, list[Operation]] = {node: [] for node in reader.running_nodes}
-
-    async def ask(node: str) -> None:
-        reads[node] = await _answers(reader, keys, node)
-
-    await run_concurrently(map(ask, reads))
-    return reads
+def _successes(reads: Iterable[Operation]) -> _Reads:
+    return {canonical(read.key): read for read in reads if read.outcome is Outcome.OK}
 
 
-def _may_be_silent(reader: KeyReader, name: str, faults: Sequence[FaultSummary]) -> bool:
-    """A spare node may be no member, and a node with damaged files is right to refuse."""
-    nodes = reader.client_factory.topology.nodes_of(reader.cluster_tag.name or "")
-    node = next(each for each in nodes if each.name == name)
-    own = (each for each in faults if node.display_name in each.targets and each.kind != "start")
-    return node.spare or any(e.end is None or e.kind in DAMAGING for e in own)
+def _arguments(reads: _Reads) -> list[Arguments]:
+    return [read.args for read in reads.values()]
 
 
-async def _lasting_error(reader: KeyReader, key: tuple[Any, ...], node: str) -> str | None:
-    """Give a node the time to catch up. A redirect that leads to an answer is no error."""
-    trial = replace(reader, history=History())
-    await trial.read([key], node, RECOVERY_TIMEOUT)
-    last = trial.history.operations[-1]
-    return None if last.outcome is Outcome.OK else last.error or "a refusal"
-
-
-async def _after_convergence(
-    reader: KeyReader,
-    node: str,
-    reads: Sequence[Operation],
-    reference: dict[Hashable, Operation],
-    deadline: float,
-) -> list[Operation]:
-    """Return the last answer for each key. An error does not replace an answer."""
-    last = {canonical(read.key): read for read in reads}
-    while (differing := _differing(last.values(), reference)) and reader.world.now() < deadline:
-        await asyncio.sleep(PAUSE)
-        last |= {canonical(read.key): read for read in await _answers(reader, differing, node)}
-    return sorted(last.values(), key=lambda read: read.invoked)
-
-
-def _unread(reads: Iterable[Operation], reference: dict[Hashable, Operation]) -> _Keys:
-    known = {canonical(read.key) for read in reads}
-    return [read.args for key, read in reference.items() if key not in known]
-
-
-async def _answers(
-    reader: KeyReader, keys: _Keys, node: str, retry_for: float = 0.0
-) -> list[Operation]:
-    trial = replace(reader, history=History())
-    await trial.read(keys, node, retry_for)
-    return [read for read in trial.history if read.outcome is Outcome.OK and read.node == node]
-
-
-def _differing(reads: Iterable[Operation], reference: dict[Hashable, Operation]) -> _Keys:
-    return [
-        read.args for read in reads if _content(read) != _content(reference[canonical(read.key)])
-    ]
+def _differing(reads: _Reads, reference: Mapping[Hashable, Operation]) -> list[Operation]:
+    return [read for key, read in reads.items() if _content(read) != _content(reference[key])]
 
 
 def _content(read: Operation) -> object:

@@ -43,7 +43,6 @@ from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.operation_generator import OperationGenerator
 from planc_runtime.workloads.spec import LoadSpec
 from planc_vocabulary import limits
-from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.scenario_runs import Run, has_sides
 
 
@@ -250,9 +249,8 @@ class LoadRunner:
         clients = [
             self.client_factory.client_spec(client, workload.timeout, part) for part in range(parts)
         ]
-        is_hunted = SERVES_AGAIN in self.config.declaration.all_tags
         is_lone = spec.clients == 1 and any("leader" in node.service.roles for node in nodes)
-        if is_hunted and is_lone:
+        if self.config.declaration.is_hunted and is_lone:
             # The only client of a failure point would stay with a follower that refuses it.
             clients = [replace(each, leaves_followers=True) for each in clients]
         clients = [self.controls.intercepted(each, client, workload.name) for each in clients]

@@ -25,6 +25,7 @@ from planc_runtime.faults.statement_completion_tracker import Entry
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.actions import Action, Fault
 from planc_runtime.plan.entities import Workload
 
@@ -65,6 +66,7 @@ class ComparisonRun:
         if not served:
             return None  # The damage of the failed run may have outlived its cluster.
         whole = Suspect(workload, name, self.probes.sender.nodes(workload), own, ONE_SUCCESS)
+        whole.needs_success = load.refusal.reply_class is ReplyClass.REJECTED
         used = [o for o in load.requests if o.outcome is not Outcome.FAIL or is_served(workload, o)]
         missing = len(used) + load.served_probes - served.total()
         # A quota may be one for each key. If no key works twice, a repeat is only a duplicate.

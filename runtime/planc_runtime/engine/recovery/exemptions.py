@@ -27,7 +27,6 @@ from planc_runtime.plan.flows import Flow
 from planc_vocabulary import recovery_exemptions as table
 from planc_vocabulary.excuses import Excused
 from planc_vocabulary.faults import HEALED_BY_START
-from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.recovery_exemptions import Checked, Exemption
 
 if TYPE_CHECKING:
@@ -86,13 +85,17 @@ class Exemptions:
         return [each for each in self.healings.applied if self._outlasts_load(each)]
 
     @property
-    def is_tagged(self) -> bool:
-        """The tag concerns only the time after the heal."""
-        return SERVES_AGAIN in self.config.declaration.all_tags and not self.absent
+    def is_hunted(self) -> bool:
+        """Whether the faults are those of a hunt's rounds or failure points, and are healed."""
+        config = self.config
+        is_at_points = config.options.points is not None or (
+            config.declaration.is_hunted and bool(self.healings.faults.at_steps())
+        )
+        return (config.is_in_rounds or is_at_points) and not self.absent
 
     @property
     def of_loads(self) -> Checked:
-        return Checked.TAGGED_LOAD if self.is_tagged else Checked.LOAD
+        return Checked.HUNTED_LOAD if self.is_hunted else Checked.LOAD
 
     def announce(self, excuse: Excuse, subject: str) -> None:
         """Say that a check is skipped. No exemption may be used without this."""
@@ -161,11 +164,9 @@ class Exemptions:
 
     def _of_used(self, used: set[ClusterNode]) -> Iterator[Excuse]:
         faults = self._faults_on(used)
-        unhealed = [e for e in faults if self._outlasts_load(e) and not self._is_of_minority(e)]
+        lasting = (e for e in faults if self._is_never_healed(e) and not self._is_of_minority(e))
         yield from _caused(table.DAMAGED_FILES, faults)
-        yield from _caused(table.LEFT_DOWN, unhealed)
-        if self.minority or len(unhealed) == len(faults):
-            yield from _caused(table.NEVER_HEALED, unhealed)
+        yield from _caused(table.NEVER_HEALED, lasting)
         yield from _caused(table.SYNC_IN_DOUBT, syncs_in_doubt(faults, used))
         for node in self.healings.topology.nodes():
             if node in used and has_exited(node) and not self._is_replaced(node):
@@ -199,8 +200,12 @@ class Exemptions:
     def _faults_on(self, nodes: set[ClusterNode]) -> list[ActiveFault]:
         return [each for each in self.healings.applied if self.healings.targets(each, nodes)]
 
+    def _is_never_healed(self, fault: ActiveFault) -> bool:
+        """The end of the scenario also heals a fault `for good`, but only to clean up."""
+        is_kept = fault.is_permanent or fault.record.end is None
+        return is_kept and end_of(fault) >= self.phases.body_end
+
     def _outlasts_load(self, fault: ActiveFault) -> bool:
-        """What the end of the last load heals is cleanup, which the plan does not test."""
         body_end = self.phases.body_end
         load_end = max((e.end for e in self.phases.blocks if e.driven), default=body_end)
         return any(fault.record.start < each <= end_of(fault) for each in (load_end, body_end))

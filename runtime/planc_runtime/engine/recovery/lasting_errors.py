@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from itertools import islice
 
 from planc_runtime.engine.clients.answers import Answer, depends_on_state, is_read_only, may_block
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -127,7 +126,7 @@ class LastingErrors:
     def _is_exempt(self, outage: Outage) -> bool:
         """A node, or one that it uses, can exit while it is probed."""
         suspect = outage.suspect
-        if outage.refusal in self.exemptions.config.usual_refusals:
+        if outage.refusal in self.exemptions.config.usual_refusals or outage.is_due_to_state:
             return True
         return all(self.exemptions.of_load(suspect.workload, each) for each in suspect.nodes)
 
@@ -192,38 +191,48 @@ class LastingErrors:
     def _suspects(self, ending: LoadEnding) -> Iterator[Suspect]:
         operations = list(ending.operations())
         proven = [each for each in operations if each.has_worked]
-        works = any(not each.ends_badly for each in proven)
+        # A load that ends during a fault says nothing against any of its operations.
+        is_cut_off = all(e.requests[-1].invoked < ending.healing.healed_at for e in proven)
+        works = any(not each.ends_badly for each in proven) or (is_cut_off and len(proven) > 1)
         found = [
             each
             for whole in operations
             for each in (whole, *ending.by_node(whole))
-            if each.ends_badly or ending.finds_nothing(each)
+            if each.ends_badly or each.ends_declined or ending.finds_nothing(each)
             if not self._is_excused(each, ending, others_work=works)
         ]
         yield from found
-        if not found and self._is_unseen(ending):
-            yield from islice(self._samples(proven, ending), 1)
+        yield from self._samples(proven, ending, others_work=works)
         keys = damaged_keys(self.oplog.history, ending)
         if keys and not self._is_excused(keys[0], ending, others_work=works):
             yield from keys
 
-    def _samples(self, proven: Sequence[Suspect], ending: LoadEnding) -> Iterator[Suspect]:
-        for each in proven:
-            if not (each.ends_badly or self._is_excused(each, ending, others_work=False)):
-                tolerance = each.tolerance if each.tolerance.errors else Tolerance(FEWEST)
-                yield replace(each, nodes=ending.nodes, tolerance=tolerance)
+    def _samples(
+        self, proven: Sequence[Suspect], ending: LoadEnding, *, others_work: bool
+    ) -> Iterator[Suspect]:
+        """Yield what has worked before the faults, and was not seen to work after them."""
+        for whole in proven:
+            if may_block(whole.workload.client, whole.operation):
+                continue
+            for each in (replace(whole, nodes=ending.nodes), *ending.by_faulted_node(whole)):
+                is_suspect = not each.is_of_node and (each.ends_badly or each.ends_declined)
+                if is_suspect or not self._is_unseen(each, ending):
+                    continue
+                if not each.tolerance.errors:
+                    each.tolerance = Tolerance(FEWEST)
+                if not self._is_excused(each, ending, others_work=others_work):
+                    yield each
 
-    def _is_unseen(self, ending: LoadEnding) -> bool:
-        """Return whether the run ended before the workload's nodes could show that they serve."""
+    def _is_unseen(self, suspect: Suspect, ending: LoadEnding) -> bool:
+        """Return whether the run ended before a suspect's nodes got its operation again."""
         healed, cluster = ending.healing.healed_at, ending.workload.on.name
-        served = (
-            o
+        return ending.healing.is_direct and not any(
+            o.invoked >= healed and o.f == suspect.operation and o.served and not is_probe(o)
             for operations in (self.oplog.history.operations, *self.oplog.calls.values())
             for o in reversed(operations)
-            if o.invoked >= healed and o.served and not is_probe(o)
-            if o.cluster == cluster and _is_at(o.node, ending.nodes)
+            if o.cluster == cluster and _is_at(o.node, suspect.nodes)
+            if o.reply_class is not ReplyClass.REJECTED or not suspect.needs_success
         )
-        return ending.healing.is_direct and len(list(islice(served, FEWEST))) < FEWEST
 
     def _is_excused(self, suspect: Suspect, ending: LoadEnding, *, others_work: bool) -> bool:
         if excuse := self._excuse_of(suspect, ending, others_work=others_work):
@@ -244,10 +253,11 @@ class LastingErrors:
             return Excuse(table.FOLLOWER, node=deposed.display_name)
         if not others_work or is_read_only(client, name):
             return None
-        if depends_on_state(client, name) and (
-            not self.exemptions.is_tagged or may_block(client, name)
-        ):
-            return Excuse(table.DEPENDS_ON_STATE)
+        if depends_on_state(client, name):
+            # Errors that were usual before the faults may be this service's way to refuse.
+            if may_block(client, name) or suspect.tolerance.errors:
+                return Excuse(table.DEPENDS_ON_STATE)
+            suspect.may_be_refused = not self.exemptions.is_hunted
         return self.exemptions.of_changes(suspect.nodes)
 
     def _deposed(self, ending: LoadEnding) -> ClusterNode | None:
@@ -285,7 +295,7 @@ class LastingErrors:
             failure.data[SILENT_NODES] = list(dict.fromkeys(silent))
         if outage.refusal:
             self.note_refusals(failure, outages)
-        if outage.reply.reply_class is ReplyClass.NOT_SENT and not self.exemptions.is_tagged:
+        if outage.reply.reply_class is ReplyClass.NOT_SENT and not self.exemptions.is_hunted:
             return messages.doubted(failure, "that request never reached the service")
         return self._unless_starved(failure, since) if outage.answer is Answer.SILENCE else failure
 
@@ -312,7 +322,7 @@ class LastingErrors:
         seconds = self.probes.retries.now() - since
         for outage in sorted(outages, key=lambda e: (ending.is_untried(e.suspect), e.doubts)):
             suspect, is_untried = outage.suspect, ending.is_untried(outage.suspect)
-            if excuse := self._excuse_after_probes(outage, is_untried=is_untried):
+            if excuse := self._excuse_after_probes(outage, ending):
                 self.excuse_operation(suspect, excuse)
                 continue
             if absent:
@@ -328,9 +338,14 @@ class LastingErrors:
             return suspect, self.weighed(verdict, outage, outages, since)
         return None
 
-    def _excuse_after_probes(self, outage: Outage, *, is_untried: bool) -> Excuse | None:
-        if is_untried and outage.is_refusal and not outage.may_lack_session:
+    def _excuse_after_probes(self, outage: Outage, ending: LoadEnding) -> Excuse | None:
+        if ending.is_untried(outage.suspect) and outage.is_refusal and not outage.may_lack_session:
             return Excuse(table.NEVER_WORKED)
+        if outage.is_due_to_state:
+            return Excuse(table.DEPENDS_ON_STATE)
+        # A node that the last heal has started reports its new role only later.
+        if deposed := self._deposed(ending):
+            return Excuse(table.FOLLOWER, node=deposed.display_name)
         return self.exemptions.of_outage(outage)
 
     def _before_restarts(self, ending: LoadEnding) -> _Finding | None:
@@ -360,8 +375,8 @@ class LastingErrors:
         return None
 
     def _failure(self, measured: str, broken: Sequence[Suspect]) -> Verdict:
-        if self.exemptions.is_tagged:
-            return messages.tagged_outage(measured, self.exemptions.healings.topology.nodes())
+        if self.exemptions.is_hunted or self.exemptions.config.declaration.is_hunted:
+            return messages.hunted_outage(measured, self.exemptions.healings.topology.nodes())
         window = "during faults" if self.exemptions.minority else "after heal"
         return messages.lasting_error(measured, broken, window)
 

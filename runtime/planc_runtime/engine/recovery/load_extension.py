@@ -1,4 +1,4 @@
-"""Extension of the loads of a scenario with the tag `serves-again`, which hunts write.
+"""Extension of the loads in the rounds and at the failure points of a hunt.
 
 A workload runs on in short bursts until each of its operations works. Unlike probes, the bursts
 are part of the load, so the checks that follow them in a hunt know what they have written.
@@ -90,16 +90,10 @@ class LoadExtension:
     sources: SourceReader
     errors: LastingErrors
 
-    @property
-    def is_all_working(self) -> bool:
-        """Whether every operation and query of the run has worked at some time."""
-        broken = self._broken(Demand(only_proven=False, since=-math.inf))
-        return not (broken or self.sources.failing)
-
     async def check(self, demand: Demand) -> None:
         """Repeat the requests that do not work since the faults, and record if one stays so."""
         healings, now = self.exemptions.healings, self.retries.now
-        if not (self.exemptions.is_tagged and healings.applied) or self.recorder.has_failed:
+        if not (self.exemptions.is_hunted and healings.applied) or self.recorder.has_failed:
             return
         broken = self._broken(demand)
         if not (broken or self._failing_queries(demand)):
@@ -153,7 +147,7 @@ class LoadExtension:
         nodes = self.exemptions.healings.topology.nodes()
         seconds = self.retries.now() - healed
         measured = f"{seconds:.0f} s after the last fault, {problem.description}"
-        verdict = messages.tagged_outage(measured, nodes)
+        verdict = messages.hunted_outage(measured, nodes)
         asked = [each for each in nodes if each.cluster in problem.clusters]
         if suspect := problem.suspect:
             last = [each for each in asked if each.received(suspect.requests[-1])]
@@ -245,7 +239,7 @@ class LoadExtension:
 
     def _is_excused(self, cluster: str) -> bool:
         nodes = self.exemptions.healings.topology.nodes_of(cluster)
-        if excuse := self.exemptions.of_nodes(nodes, Checked.TAGGED_LOAD, with_workers=True):
+        if excuse := self.exemptions.of_nodes(nodes, Checked.HUNTED_LOAD, with_workers=True):
             self.exemptions.announce(excuse, cluster)
         return excuse is not None
 

@@ -14,7 +14,6 @@ from planc_runtime.engine.recovery.suspects import Suspect, answers_to, is_serve
 from planc_runtime.engine.state.run_notes import RecoveryBound
 from planc_runtime.engine.verdicts.rejected_load import describe_errors
 from planc_runtime.history.verdict import Result, Verdict
-from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.implied_checks import WORKS_AGAIN
 from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import ResultKind
@@ -89,12 +88,11 @@ def never_tried(measured: str) -> Verdict:
     return Verdict(Result.INCONCLUSIVE, measured, _WANTED, [advice], kind=ResultKind.NOT_SERVING)
 
 
-def tagged_outage(measured: str, nodes: Iterable[ClusterNode]) -> Verdict:
+def hunted_outage(measured: str, nodes: Iterable[ClusterNode]) -> Verdict:
     """A hunt keeps no log beside a finding, so the verdict quotes their ends."""
     logs = ((node.display_name, excerpt(node.save_log())) for node in nodes)
     evidence = [f"the log of {name} ends with: {lines[-1]}" for name, lines in logs if lines]
-    wanted = f"each request works after the faults, because of the tag `{SERVES_AGAIN}`"
-    return Verdict(Result.FAILED, measured, wanted, evidence, kind=ResultKind.NOT_SERVING)
+    return Verdict(Result.FAILED, measured, _WANTED, evidence, kind=ResultKind.NOT_SERVING)
 
 
 def stuck(outage: Outage, seconds: float) -> Verdict:

@@ -68,6 +68,12 @@ class Outage:
         return Refusal(self.suspect.workload.name, self.suspect.operation, found, status)
 
     @property
+    def is_due_to_state(self) -> bool:
+        """Whether a full queue or a held lock can explain the reply."""
+        is_refused = self.refusal or self.reply.is_turned_away or self.answer is Answer.SILENCE
+        return self.suspect.may_be_refused and bool(is_refused)
+
+    @property
     def doubts(self) -> tuple[bool, bool]:
         """The order of reporting. An outage that may still be excused must not hide another."""
         return self.refusal is not None, self.answer is not Answer.ERROR
@@ -182,6 +188,9 @@ class Probes:
         for node in suspect.nodes:
             reply = await self.sender.send(workload, node, name, args, self.counted_as)
             answer = answer_of(workload.client, name, reply.reply_class)
+            if suspect.needs_success and reply.reply_class is ReplyClass.REJECTED:
+                answer = Answer.ERROR
+            suspect.needs_success &= not reply.succeeded
             is_waiting = reply.is_turned_away and may_block(workload.client, name)
             refers = suspect.is_of_node and reply.fields.get("status") in MISDIRECTED
             if answer is Answer.SERVED or refers or (answer is Answer.SILENCE and is_waiting):

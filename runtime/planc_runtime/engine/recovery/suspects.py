@@ -11,7 +11,13 @@ from dataclasses import dataclass, field, replace
 from itertools import groupby
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.engine.clients.answers import Answer, answer_of, is_read_only, may_block
+from planc_runtime.engine.clients.answers import (
+    Answer,
+    answer_of,
+    depends_on_state,
+    is_read_only,
+    may_block,
+)
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.recovery.healing import Healing
 from planc_runtime.engine.recovery.tolerance import (
@@ -32,6 +38,8 @@ from planc_runtime.plan.entities import Workload
 
 _MOST_TERMS = 2
 """How often a node may become the leader in a load without faults."""
+_USUAL_SUCCESS = 0.8
+"""The share of successes from which a change that is only declined has stopped working."""
 _LAST_MOMENT = 1.0
 """Seconds at the end of a load that count as after the heal, even if a fault lasts until then."""
 
@@ -50,6 +58,10 @@ class Suspect:
     """True if all its requests read the same key."""
     is_of_node: bool = False
     """True if its node is one of several, so that it may refer a request to another."""
+    needs_success: bool = False
+    """True until a probe succeeds, if its requests were rarely declined before the faults."""
+    may_be_refused: bool = False
+    """True if the state of a healthy service can explain all but a server error."""
     answers: list[Answer] = field(init=False)
     """Those of its last requests."""
     served_probes: int = field(init=False, default=0)
@@ -62,6 +74,11 @@ class Suspect:
         return self.tolerance.is_exceeded(self.answers)
 
     @property
+    def ends_declined(self) -> bool:
+        last = [each.reply_class for each in self.requests[-FEWEST:]]
+        return self.needs_success and last == [ReplyClass.REJECTED] * FEWEST
+
+    @property
     def has_worked(self) -> bool:
         return any(is_served(self.workload, each) for each in self.requests)
 
@@ -72,6 +89,13 @@ class Suspect:
 
 def is_served(workload: Workload, request: Operation) -> bool:
     return answer_of(workload.client, request.f, request.reply_class) is Answer.SERVED
+
+
+def _mostly_succeed(requests: Sequence[Operation]) -> bool:
+    last = requests[-MOST:]
+    return len(last) >= FEWEST and sum(each.succeeded for each in last) >= _USUAL_SUCCESS * len(
+        last
+    )
 
 
 def answers_to(workload: Workload, requests: Sequence[Operation]) -> list[Answer]:
@@ -132,9 +156,36 @@ class LoadEnding:
         for name in sorted(self.by_operation, key=lambda name: not is_read_only(client, name)):
             requests = self.by_operation[name]
             whole = Suspect(self.workload, name, self.nodes, requests, self.tolerance_of(requests))
-            yield replace(whole, nodes=self._kept_to(whole), is_of_node=self.has_exempt_nodes)
+            whole.needs_success = self._needs_success(name, requests)
+            # A follower may decline every change, so any node may show a success.
+            nodes = self.nodes if whole.ends_declined else self._kept_to(whole)
+            yield replace(whole, nodes=nodes, is_of_node=self.has_exempt_nodes)
+
+    def _needs_success(self, name: str, requests: Sequence[Operation]) -> bool:
+        """Return whether a change was rarely declined, both before the faults and until it stopped.
+
+        Conflicts that grow by degrees, as when seats sell out, are the work of the load.
+        """
+        client = self.workload.client
+        if is_read_only(client, name) or depends_on_state(client, name):
+            return False
+        decided = [e for e in requests if e.succeeded or e.reply_class is ReplyClass.REJECTED]
+        last = max((place for place, each in enumerate(decided) if each.succeeded), default=-1)
+        return _mostly_succeed(self._before(decided)) and _mostly_succeed(decided[: last + 1])
 
     def by_node(self, whole: Suspect) -> Iterator[Suspect]:
+        """Yield the requests to each node that must serve an operation, and has got it lately."""
+        return (e for e in self._by_node(whole) if e.requests[-1].invoked >= self.recent)
+
+    def by_faulted_node(self, whole: Suspect) -> Iterator[Suspect]:
+        """Yield the requests to each target of a fault that was serving an operation until then."""
+        hit = {node.machine for fault in self.healing.faults for node in fault.nodes}
+        for each in self._by_node(whole):
+            last = self._before(each.requests)[-1]
+            if each.nodes[0].machine in hit and is_served(self.workload, last):
+                yield each
+
+    def _by_node(self, whole: Suspect) -> Iterator[Suspect]:
         """Yield the requests to each node that must serve an operation by itself.
 
         A former primary may refuse it, but not a node that served it beside all others.
@@ -146,11 +197,13 @@ class LoadEnding:
         for node in self.nodes:
             if node.name in serving and not node.service.roles:
                 sent = [each for each in whole.requests if node.received(each)]
-                if sent and sent[-1].invoked >= self.recent:
-                    tolerance = self.tolerance_of(sent)
-                    yield Suspect(
-                        self.workload, whole.operation, [node], sent, tolerance, is_of_node=True
+                if self._before(sent):
+                    own = Suspect(
+                        self.workload, whole.operation, [node], sent, self.tolerance_of(sent)
                     )
+                    own.is_of_node = True
+                    own.needs_success = self._needs_success(whole.operation, sent)
+                    yield own
 
     def stopped(self, *, is_busy: bool) -> Iterator[Suspect]:
         """Yield the last failed request of each operation that has stopped without a fault.

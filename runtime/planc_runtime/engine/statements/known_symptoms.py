@@ -20,7 +20,6 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.results.summary import ExpectationSummary
-from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.scenario_runs import Run
 
 _SECOND_CHANCE = 5.0
@@ -89,7 +88,7 @@ class KnownSymptoms:
         """A simulation waits for free. A hunt and a mutation ask which other checks fail too."""
         config, options = self.config, self.config.options
         is_hunted = options.verdict_only or config.is_hurried or options.points is not None
-        is_finding = SERVES_AGAIN in config.declaration.all_tags
+        is_finding = config.declaration.is_hunted
         is_mutated = options.survey or options.control or options.plant
         is_exempt = is_hunted or is_finding or is_mutated or traits_of(options.backend).simulated
         return self.recorder.counts_failures and not is_exempt

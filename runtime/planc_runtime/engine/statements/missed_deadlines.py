@@ -24,7 +24,6 @@ from planc_runtime.plan.variables import keeps_values
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_runtime.session_request import ANY_CHECK
 from planc_vocabulary.faults import FAULTS
-from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.result_kinds import LATE, UNWATCHED, ResultKind
 
 _MIN_SIMULATED, _MIN_REAL, _MAX_EXTRA = 20.0, 5.0, 60.0
@@ -78,7 +77,7 @@ class MissedDeadlines:
         options, declaration = self.config.options, self.config.declaration
         if traits_of(options.backend).simulated:
             return min(max(within, _MIN_SIMULATED), _MAX_EXTRA)
-        is_hunted = options.verdict_only or SERVES_AGAIN in declaration.all_tags
+        is_hunted = options.verdict_only or declaration.is_hunted
         return min(max(within, _MIN_REAL), _MAX_EXTRA if is_hunted else _MAX_AWAITED)
 
     async def finish(self, summary: ScenarioSummary) -> bool:

@@ -43,7 +43,6 @@ from planc_runtime.history.windows import Window
 from planc_runtime.plan.expectations import HistoryIs
 from planc_vocabulary.excuses import AVOIDED_NODE, PROBE_KEY_MISSED
 from planc_vocabulary.final_read_properties import NEED_DRAIN, OF_FINAL_STATE
-from planc_vocabulary.hunt_faults import EVERY_REPLICA
 from planc_vocabulary.implied_checks import OF_LOCKS
 from planc_vocabulary.windowed_properties import (
     OF_SESSIONS,
@@ -96,14 +95,17 @@ class HistoryChecks:
 
     def reads_off_route(self, wanted: HistoryIs) -> int:
         """Count the reads that can show that data has survived, but violate nothing if stale."""
-        if self.asks_each_node(wanted.prop):
+        if wanted.prop in OF_FINAL_STATE:
             return 0
         history = self._operations(wanted)
         return len(history) - len(on_route(wanted.prop, history))
 
-    def asks_each_node(self, prop: str) -> bool:
-        is_tagged = EVERY_REPLICA in self.config.declaration.all_tags
-        return prop in NEED_FINAL_READS_OF_EACH_NODE or (is_tagged and prop in OF_FINAL_STATE)
+    def unless_replica_failed(self, verdict: Verdict) -> Verdict:
+        """Withdraw a pass if a replica has not answered the final reads that it should have."""
+        doubts = self.final_reads.replica_doubts
+        if doubts and verdict.result is Result.PASSED:
+            return Verdict(Result.INCONCLUSIVE, doubts[0], verdict.wanted)
+        return verdict
 
     async def unless_refuted_by_probes(
         self, wanted: HistoryIs, window: Window | None, verdict: Verdict
@@ -175,9 +177,8 @@ class HistoryChecks:
         faults = self.applied_faults()
         each_node = prop in NEED_FINAL_READS_OF_EACH_NODE
         reads_finals = each_node or prop in NEED_FINAL_READS
-        obstacle = None
         if reads_finals and self.gathers:
-            obstacle = await self.final_reads.read_finals(each_node=each_node)
+            await self.final_reads.read_finals(each_node=each_node)
             await self.final_reads.read_finals_of_calls(each_node=each_node)
         if prop in NEED_DRAIN and self.gathers:
             await self.queue_drain.drain()
@@ -198,9 +199,8 @@ class HistoryChecks:
             await self.final_reads.read_survivors(_SURVIVOR_TIMEOUT)
             verdict = check()
         verdict = self.unless_paged(prop, verdict, self.history(wanted), options)
-        needs_replicas = EVERY_REPLICA in self.config.declaration.all_tags and self.phases.workloads
-        if obstacle and needs_replicas and verdict.result is Result.PASSED:
-            return Verdict(Result.INCONCLUSIVE, obstacle, wanted.describe())
+        if reads_finals:
+            verdict = self.unless_replica_failed(verdict)
         if prop == "mutually-exclusive":
             return locked_across(verdict, self.history(wanted), faults)
         return holds_across(prop, verdict, self.history(wanted), faults)

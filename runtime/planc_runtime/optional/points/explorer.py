@@ -81,7 +81,7 @@ class Explorer(QuickChecks):
         state = self._state
         assignment = state.assignment.model_copy(update={"faults": self._supported_faults()})
         state.trials = plan_trials(state.points, assignment, self._mapping)
-        state.is_traced, state.is_all_working = True, self._recovery.extension.is_all_working
+        state.is_traced = True
         state.write(self._path)
 
     def _supported_faults(self) -> dict[str, list[str]]:

@@ -35,7 +35,6 @@ from planc_runtime.optional.suites.relevance import irrelevance
 from planc_runtime.optional.suites.traffic import Traffic
 from planc_runtime.plan.location import SourceLocation
 from planc_vocabulary.excuses import SUITE_AS_LOAD
-from planc_vocabulary.hunt_faults import SERVES_AGAIN
 
 _TIMEOUT = 300.0
 _HANG_FACTOR, _HANG_MARGIN = 3, 10.0
@@ -82,8 +81,7 @@ class SuiteRunner:
 
     @property
     def is_hunted(self) -> bool:
-        declaration = self.command.config.declaration
-        return SERVES_AGAIN in declaration.all_tags
+        return self.command.config.declaration.is_hunted
 
     @property
     def cluster(self) -> str:

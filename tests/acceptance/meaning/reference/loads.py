@@ -152,9 +152,7 @@ class Loads:
         """Return whether the operations work after the last fault, by recovery.md."""
         if not self.faults or not self.faults[-1].node.process.is_locked:
             return True
-        first, last = self.faults[0], self.faults[-1]
-        before = {each.operation for each in self.requests if each.sent < first.start}
-        is_asked_again = any(each.sent > last.end for each in self.requests)
-        if not is_asked_again or any(each.operation not in before for each in self.requests):
+        before = {each.operation for each in self.requests if each.sent < self.faults[0].start}
+        if not before or any(each.operation not in before for each in self.requests):
             raise Unspecified
         return False

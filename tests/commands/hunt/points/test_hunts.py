@@ -74,7 +74,7 @@ def test_a_finding_names_its_step_and_is_a_regression_test(
     assert fault in words(finding)
     assert 'use "plans/shop.plan"' in words(finding)
     assert "service store" not in words(finding)
-    assert "tags serves-again" in words(finding)
+    assert "Found by a hunt: " in words(finding)
     assert 'data-outcome="failed"' in Path("reports/hunted/points/index.html").read_text()
     report = json.loads(Path("reports/hunted", finding.stem, "summary.json").read_text())
     assert report["verdict"] == "failed", "its report has the run that failed"

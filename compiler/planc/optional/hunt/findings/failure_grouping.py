@@ -3,9 +3,9 @@
 An outage fails several checks at once, and so does a wrong history. Every other violation is a
 failure of its own, so that neither an outage nor an advisory can absorb lost or duplicated data.
 
-An outage consists of `serves-again`, and of each `eventually` that waits for `ready` or for a call
-to succeed, or cannot be evaluated. In the same run, a wait for a leader, a measure and a test
-command belong to it too. An unexpected exit or a crash loop absorbs the outage of its run.
+An outage consists of the check of recovery, and of each `eventually` that waits for `ready` or for
+a call to succeed, or cannot be evaluated. In the same run, a wait for a leader, a measure and a
+test command belong to it too. An unexpected exit or a crash loop absorbs the outage of its run.
 """
 
 from __future__ import annotations

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from enum import Enum, auto
 from pathlib import PurePosixPath
 
@@ -20,13 +20,12 @@ from planc.optional.hunt.findings.failure_signature import Signature
 from planc.optional.hunt.findings.finding_store import Finding, FindingStore
 from planc.optional.hunt.findings.finding_text import ScenarioPlan, can_join, fit_beside, join
 from planc.optional.hunt.findings.finding_titles import as_title, occasion_of, promise_of
-from planc.optional.hunt.plans.plan_printer import FINDING_TITLE_PREFIX, IDLE_FAULTS, print_plan
+from planc.optional.hunt.plans.plan_printer import IDLE_FAULTS, print_plan
 from planc.optional.hunt.trials.trial import Episode, PlanFile
 from planc_host.text_sanitizer import strip_escapes
 from planc_runtime.results.failure_text import row_lines
 from planc_vocabulary.failure_rates import FailureRate
-from planc_vocabulary.hunt_faults import HUNT_ADVISORY
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.hunt_faults import FINDING_TITLE_PREFIX, HUNT_ADVISORY
 
 _COMMENT_WIDTH = 96
 _UNRELIABLE = "It does not fail every time."
@@ -198,9 +197,7 @@ class FindingFile:
 
     def _plan_of(self, scenario: Scenario) -> ScenarioPlan:
         if scenario.plan is None:
-            trial, violation = scenario.failure.trial, scenario.failure.violation
-            if violation.kind is ResultKind.NOT_SERVING:
-                trial = replace(trial, must_serve=True)
+            trial = scenario.failure.trial
             allowed = []
             has_missed_fault = scenario.failure.result.has_missed_fault
             if (trial.earlier or has_missed_fault) and trial.base.has_checks:

@@ -15,7 +15,7 @@ from pathlib import Path
 from planc.errors import UsageError
 from planc.optional.hunt.findings.advisories import Advisory
 from planc.optional.hunt.findings.finding_text import literal
-from planc.optional.hunt.plans.plan_printer import FINDING_TITLE_PREFIX, print_plan
+from planc.optional.hunt.plans.plan_printer import print_plan
 from planc.optional.hunt.trials.trial import Episode, PlanFile, Trial
 from planc.optional.hunt.trials.trial_result import TrialResult, TrialViolation
 from planc.pipeline.lint_driver import lint_files
@@ -25,6 +25,7 @@ from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc_host.atomic_files import write_source
+from planc_vocabulary.hunt_faults import FINDING_TITLE_PREFIX
 
 DEFAULT_FOLDER = "found"
 """Relative to the project's plans folder."""

@@ -30,17 +30,15 @@ from planc.tools.format import format_source
 from planc.vocabulary.incident_steps import REJOIN
 from planc_host import bundled_libraries
 from planc_vocabulary.hunt_faults import (
+    FINDING_TITLE_PREFIX,
     IN_ROUNDS,
     INTERRUPTED_ACTIONS,
     RESTORED_FILES,
-    SERVES_AGAIN,
 )
 from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 from planc_vocabulary.rolled_back import FLUSH
 from planc_vocabulary.simulator_versions import CURRENT
 
-FINDING_TITLE_PREFIX = "Found by a hunt: "
-"""Identifies saved findings, including those of earlier versions."""
 _ITERATIONS = 1000
 """A run that explores failure points decides itself when its loop ends."""
 _OPENING_TIMEOUT = "25min"
@@ -138,8 +136,7 @@ class _PlanPrinter:
                 yield from (*self._step(declaration), "")
 
         body = [*map(text, covers), f"catches {trial.planted_bug}" if trial.planted_bug else ""]
-        tags = [SERVES_AGAIN] if trial.must_serve or base.suites else []
-        tags += [IN_ROUNDS] if is_in_rounds(trial) else []
+        tags = [IN_ROUNDS] if is_in_rounds(trial) else []
         tags += [NEIGHBOURING_STEPS] if trial.script and trial.schedule else []
         tags += [*_tags_of_faults(trial), *more_tags]
         body += [f"tags {', '.join(tags)}"] if tags else []

@@ -107,7 +107,7 @@ class Scripts:
             seconds=seconds,
         )
         exploration = known or Exploration(assignment=assignment)
-        trial = replace(self._trial(base, seed), exploration=exploration, must_serve=True)
+        trial = replace(self._trial(base, seed), exploration=exploration)
         loop = repeated_loads(PlanFile(base.plan, print_plan_to_run(trial)))[-1]
         exploration.assignment = assignment.model_copy(update={"loop_line": loop.span.line})
         exploration.rounds, exploration.has_shortened_wait = 0, False
@@ -127,7 +127,7 @@ class Scripts:
         script = FaultScript(before_load=parts.parse(before), after_load=parts.parse(after))
         kinds = [(self._subject.restart_of(each), each) for each in self._restarted]
         faults = [(kind, node, f"{plain_fault(kind, node)} {FOR}") for kind, node in kinds]
-        return self._scripted(script, parts.operation, faults, known, seed)
+        return self._scripted(script, parts.operation, faults, seed)
 
     def single(self, recipe: Recipe, known: Exploration, seed: int) -> Trial:
         """Return a trial as a plan. Its alternatives name the same place in less specific ways."""
@@ -160,14 +160,13 @@ class Scripts:
         cases = (case, *recipe.earlier)
         faults = [(each.trial.kind, each.trial.target, fault_text(each)) for each in cases]
         parsed = FaultScript(*map(parts.parse, lines))
-        return self._scripted(parsed, self._load_of(recipe), faults, known, seed)
+        return self._scripted(parsed, self._load_of(recipe), faults, seed)
 
     def _scripted(
         self,
         script: FaultScript,
         load: Load,
         faults: Sequence[tuple[str, str, str]],
-        known: Exploration,
         seed: int,
     ) -> Trial:
         """`faults` are the kind, the node and the text of each fault that is to blame."""
@@ -181,7 +180,6 @@ class Scripts:
             load_duration=None if load.seconds is None else round(load.seconds * 1000),
             script=script._replace(comparison=comparison),
             extra_kind=next(unclaimed, ""),
-            must_serve=known.is_all_working,
         )
 
     def _trial(self, base: BaseScenario, seed: int) -> Trial:

@@ -17,7 +17,6 @@ from planc import model as m
 from planc.analysis.scenario_resolver import resolve_suppressions
 from planc.errors import UsageError
 from planc.optional.hunt.plans.plan_namespace import PlanNamespace
-from planc.optional.hunt.plans.plan_printer import FINDING_TITLE_PREFIX
 from planc.optional.hunt.plans.syntax_node_helpers import (
     GENERATED,
     WATCHES,
@@ -97,6 +96,7 @@ from planc.syntax.traversal import walk, with_fields
 from planc.syntax.variables import written_names
 from planc.vocabulary.advisories import ADVISORY_NAMES, AdvisoryKind
 from planc_host.system_calls.paths import relative_path
+from planc_vocabulary.hunt_faults import FINDING_TITLE_PREFIX
 
 _SETTLE_SECONDS = 5
 _SETTLE = n.Wait(GENERATED, quantity(_SETTLE_SECONDS, "s"))

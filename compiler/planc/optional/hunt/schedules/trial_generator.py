@@ -39,7 +39,6 @@ from planc.optional.hunt.schedules.stack_schedules import stack_schedule
 from planc.optional.hunt.schedules.upgrade_schedules import with_upgrades
 from planc.optional.hunt.trials.trial import Trial
 from planc.syntax import nodes as n
-from planc.syntax.traversal import walk
 
 SEED_RANGE = 10_000
 _VARIANT_PROBABILITY = 0.7
@@ -160,7 +159,6 @@ class TrialGenerator:
             seed=random.randrange(SEED_RANGE),
             invariants=base.invariants,
             planted_bug=self._planted_bug,
-            must_serve=_has_only_generated_faults(base, schedule),
         )
 
     def _trial_without_strategy(
@@ -188,7 +186,6 @@ class TrialGenerator:
             seed=random.randrange(SEED_RANGE),
             invariants=base.invariants,
             planted_bug=self._planted_bug,
-            must_serve=_has_only_generated_faults(base, schedule),
         )
 
     def _max_window(self) -> int:
@@ -235,14 +232,7 @@ def _with_action(trial: Trial, random: Random) -> Trial:
     action = random.choice(base.actions).entry
     schedule = sort_by_time(with_upgrades(random, action, trial.schedule, max_down))
     length = trial.load_duration and max(trial.load_duration, expected_end(schedule))
-    return replace(trial, schedule=schedule, load_duration=length, must_serve=False)
-
-
-def _has_only_generated_faults(base: BaseScenario, schedule: Schedule) -> bool:
-    """A scenario's own faults may be meant to break a service for good."""
-    steps = tuple(each for each in base.steps if isinstance(each, n.Node))
-    has_own = any(isinstance(each, n.Fault) for each in walk(steps))
-    return not (has_own or base.upgrades or any(each.from_scenario for each in schedule))
+    return replace(trial, schedule=schedule, load_duration=length)
 
 
 def with_more_load(trial: Trial) -> Trial:

@@ -65,8 +65,6 @@ class Trial:
     """If it is set, it is printed in place of the schedule, which holds only its fault."""
     is_flushed: bool = False
     """Whether it begins by making all that the nodes wrote during their start durable."""
-    must_serve: bool = False
-    """Whether each request must work again after the faults."""
     alternatives: tuple[Trial, ...] = field(default=(), compare=False)
     """The same trial with other triggers for the same place."""
     exploration: Exploration | None = field(default=None, compare=False)

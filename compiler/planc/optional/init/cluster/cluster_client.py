@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from planc.vocabulary.data_kinds import APPEND, READ_LIST, TRANSACTION, DataKind, Operation
+from planc_vocabulary.operation_verbs import LOCAL_READ
 
 
 class Protocol(StrEnum):
@@ -95,8 +96,19 @@ class ClusterClient:
             is_numeric = self._has_table and each is APPEND
             parameters = "k, number v" if is_numeric else ", ".join(each.parameters)
             yield f"{each.name}({parameters}) {self._request(each)}"
+        yield from self._local_read()
         if self.data.has_missing_keys and self.protocol is Protocol.HTTP and not self.program:
             yield from ("# The error for a missing key, such as: code == 404", "absent when TODO")
+
+    def _local_read(self) -> Iterator[str]:
+        """Ask for the read without which a follower that forwards reads stays unchecked."""
+        for read in (each for each in self.data.operations if each.name == "read"):
+            request = self._request(read)
+            yield "# A read that a node answers from its own copy. Without it, planc cannot tell"
+            yield "# whether a follower that forwards reads to its leader has the data."
+            line = f"{LOCAL_READ}({', '.join(read.parameters)}) {request}".rstrip()
+            # Only the team knows whether a request that needs no change is a local one.
+            yield line if "TODO" in request else f"# {line}"
 
     def _request(self, operation: Operation) -> str:
         if self.program is not None:

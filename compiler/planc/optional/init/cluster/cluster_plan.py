@@ -25,7 +25,6 @@ from planc.syntax.printer import printed
 from planc.syntax.printer.generated_nodes import text, verbatim
 from planc.tools.format import format_source
 from planc.vocabulary.data_kinds import READS_AND_WRITES, DataKind
-from planc_vocabulary.hunt_faults import EVERY_REPLICA
 from planc_vocabulary.limits import LOCAL_NODES
 
 _FEWEST_NODES = 3
@@ -38,7 +37,7 @@ _PORT = re.compile(r"\bport\.([A-Za-z_]\w*)")
 _PLAN = Template("""\
 # Replace each TODO. See docs/how-to/test-a-replicated-system.md in planc's manual.
 # Delete each promise that your system does not make. `planc hunt` enforces the others.
-plan "The cluster stays consistent" $header
+plan "The cluster stays consistent"
 
 use "planc/incidents"
 
@@ -71,10 +70,6 @@ workload traffic on store {
 }
 $scenarios
 """)
-_HEADER = f"""{{
-  # Promise: every replica ends with the data.
-  tags {EVERY_REPLICA}
-}}"""
 _ROLE = """\
   # Where a node reports its own state, and a condition such as: status.state == "Leader"
   {status}
@@ -105,7 +100,6 @@ def cluster_plan(
         ports="\n".join(ports.lines(client.port, _named_files(root, options.commands[0]))),
         port=client.port,
         count=count,
-        header=_HEADER if data.has_final_reads else "",
         role=_ROLE.format(status=client.status) if data.has_leader else "",
         clients="\n".join(client.blocks()),
         processes=2 * count,

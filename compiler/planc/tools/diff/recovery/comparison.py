@@ -15,10 +15,9 @@ from planc.tools.diff.entity_matching import LocatedScenario
 from planc.tools.diff.recovery.exemption_rules import RULES, Cause, TracedTest
 from planc.tools.diff.recovery.scenario_trace import trace
 from planc.tools.diff.revision_snapshot import Revision
-from planc_vocabulary.recovery_exemptions import Checked, Exemption
+from planc_vocabulary.recovery_exemptions import Exemption
 
 Sides = tuple[Revision, Revision]
-_LOADS = {Checked.LOAD, Checked.TAGGED_LOAD}
 _PREFIX = "it adds an exemption from recovery"
 
 
@@ -83,7 +82,7 @@ def _new_causes(
             for side, each, row in zip(sides, (old, new), rows, strict=True)
         )
         # What only the new revision checks cannot have been switched off.
-        kept = after.checked & (before.checked | (_LOADS if before.checked & _LOADS else set()))
+        kept = after.checked & before.checked
         for exemption, rule in RULES.items():
             if kept & exemption.covers:
                 found = _unmatched(rule.find(before, exemption), rule.find(after, exemption))

@@ -12,12 +12,11 @@ from planc.tools.diff.canonical_form import Form, contains
 from planc.tools.diff.recovery.scenario_trace import Bound, Fault, Lines, Trace
 from planc.tools.diff.revision_snapshot import Revision
 from planc_vocabulary import recovery_exemptions as table
-from planc_vocabulary.hunt_faults import SERVES_AGAIN
+from planc_vocabulary.hunt_faults import FINDING_TITLE_PREFIX
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.recovery_exemptions import Checked, Exemption
 
 _ANY_FAULT: Form = ("any fault",)
-_ANY_HEAL: Form = ("any heal",)
 _REPEAT: Form = ("repeat",)
 """No revision contains it, because the last of several equal faults is still checked."""
 _BEFORE_THE_HEAL = ("before faults", "during faults")
@@ -52,17 +51,13 @@ class TracedTest:
         return [each for load in self.trace.loads for each in load.workloads]
 
     @cached_property
-    def is_tagged(self) -> bool:
-        return SERVES_AGAIN in (*self.plan.tags, *self.scenario.tags)
-
-    @cached_property
     def checked(self) -> set[Checked]:
         found = set()
         for each in self.workloads:
             if isinstance(each, m.Suite):
                 found.add(Checked.COMMAND)
                 continue
-            found.add(Checked.TAGGED_LOAD if self.is_tagged else Checked.LOAD)
+            found.add(Checked.LOAD)
             client = self.side.declarations.get(each.client.key)
             if any(isinstance(part, m.Flow) for part in m.walk(client)):
                 found.add(Checked.FLOW)
@@ -73,8 +68,7 @@ class TracedTest:
         """The things that `Cause.needs` can name."""
         found: set[Form] = {self.side.identity(each.key) for each in self.workloads}
         found |= {(each.kind, each.target) for each in self.trace.faults}
-        found |= {_ANY_FAULT} if self.trace.faults else set()
-        return found | ({_ANY_HEAL} if self.healed else set())
+        return found | ({_ANY_FAULT} if self.trace.faults else set())
 
     @cached_property
     def healed(self) -> list[Fault]:
@@ -119,28 +113,8 @@ def _on_target(fault: Fault, needs: Form = _ANY_FAULT) -> Cause:
     return Cause(fault.target, fault.lines, needs, adds_up=fault.target[0] != "node")
 
 
-def _unhealed(test: TracedTest, exemption: Exemption, needs: Form) -> Iterator[Cause]:
-    last = test.trace.loads[-1]
-    for each in _faults(test, exemption):
-        if test.is_left(each):
-            yield _on_target(each, needs)
-        elif last.is_open_ended and last.start < each.start < min(each.end, last.end):
-            # The later its heal is, the more likely it is that the load has ended before.
-            offset = round(each.end - last.start, 3)
-            yield Cause(each.target, each.lines, (each.kind, each.target), offset)
-
-
-def _left_down(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
-    return _unhealed(test, exemption, _ANY_FAULT)
-
-
 def _never_healed(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
-    in_time = (each for each in test.healed if each.end < test.trace.loads[-1].end)
-    first = min(in_time, key=lambda each: each.end, default=None)
-    for each in _unhealed(test, exemption, _ANY_HEAL):
-        # In a load of unknown length, the first heal may come too late as well.
-        if first is None or (each.degree < inf and each.lines == first.lines):
-            yield each
+    return (_on_target(e) for e in _faults(test, exemption) if e.is_permanent and e.end == inf)
 
 
 def _injected(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
@@ -228,7 +202,7 @@ def _follower(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
 
 
 def _fails_without_fault(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
-    if test.is_tagged:
+    if test.plan.title.startswith(FINDING_TITLE_PREFIX):
         for each in test.workloads:
             if isinstance(each, m.Suite):
                 yield Cause(test.side.identity(each.key), needs=test.side.identity(each.key))
@@ -250,7 +224,6 @@ _OF_TIMELINE = frozenset(
 _OF_CHECKS = _OF_TIMELINE | {"expectation", "threshold", "condition"}
 
 RULES = {
-    table.LEFT_DOWN: Rule(_left_down, _OF_TIMELINE),
     table.NEVER_HEALED: Rule(_never_healed, _OF_TIMELINE),
     table.DAMAGED_FILES: Rule(_injected, _OF_TIMELINE),
     table.SYNC_IN_DOUBT: Rule(_sync_in_doubt, _OF_TIMELINE),
@@ -260,5 +233,5 @@ RULES = {
     table.EXPECTED_BY_MEASURE: Rule(_expected_by_measure, _OF_CHECKS),
     table.RESTARTED: Rule(_restarted, _OF_TIMELINE),
     table.FOLLOWER: Rule(_follower, frozenset({"workload", "load", "nodes", "service"})),
-    table.FAILS_WITHOUT_FAULT: Rule(_fails_without_fault, frozenset({"tags"})),
+    table.FAILS_WITHOUT_FAULT: Rule(_fails_without_fault, frozenset({"load", "workload"})),
 }

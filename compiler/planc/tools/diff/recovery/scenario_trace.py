@@ -46,6 +46,7 @@ class Fault:
     end: float
     lines: Lines
     branch: Branch
+    is_permanent: bool = False
 
 
 @dataclass
@@ -151,8 +152,18 @@ class _Tracer:
             if start < block_end:
                 end = _end_of_fault(part, timed, start)
                 lines, branch = _lines(timed), _branch(timed)
+                for_good = part.duration is not None and timed.duration is None
                 self.trace.faults.append(
-                    Fault(part.name, target, frozenset(targets), start, end, lines, branch)
+                    Fault(
+                        part.name,
+                        target,
+                        frozenset(targets),
+                        start,
+                        end,
+                        lines,
+                        branch,
+                        for_good,
+                    )
                 )
 
     def heal(self, kind: str, targets: list[m.Expression], timed: _Timed) -> None:

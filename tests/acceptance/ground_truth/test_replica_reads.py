@@ -1,0 +1,90 @@
+"""The final reads ask each node, with a read of its own copy if the client has one."""
+
+import pytest
+
+from .runner import run_plan
+
+pytestmark = pytest.mark.process
+
+PLAN = """plan "Replicas"
+service server {{
+  python "copying:main"
+  env BEHAVIOUR = "{behaviour}"
+  ports http 8000
+  ready tcp on http within 60s
+}}
+cluster store {{ nodes {nodes} of server }}
+client kv {{
+  read(k) GET "/read/{{k}}" returns text
+  write(k, v) PUT "/write/{{k}}/{{v}}"
+  {local}
+}}
+workload traffic on store {{
+  client kv
+  rate 20/s
+  {targets}
+}}
+scenario "cell" {{
+  stress off
+  {body}
+  expect no acknowledged write is lost
+}}
+"""
+LOCAL = 'local_read(k) GET "/local/{k}" returns text'
+LOAD = "run traffic for 2s\n expect history is linearizable"
+CALLS = 'call kv.write("a", "1") on n1\n call kv.write("b", "2") on n1'
+CRASH = "run traffic for 2s { at 1s crash n2 }"
+UNCHECKED = "the client kv has no `local_read`"
+
+
+def summary_of(project, behaviour, body, *, local="", targets="", nodes=3):
+    text = PLAN.format(behaviour=behaviour, body=body, local=local, targets=targets, nodes=nodes)
+    return run_plan(project, text).summary
+
+
+@pytest.mark.parametrize("body", [LOAD, CALLS], ids=["load", "calls"])
+@pytest.mark.parametrize(
+    ("behaviour", "local", "verdict"),
+    [
+        ("forwards", LOCAL, "passed"),
+        ("forwards lags", LOCAL, "passed"),
+        ("forwards empty", LOCAL, "failed"),
+        ("forwards empty", "", "passed"),
+        ("forwards", LOCAL.replace("/local/", "/unknown/"), "inconclusive"),
+    ],
+)
+def test_only_a_local_read_checks_a_node_that_forwards(tmp_path, body, behaviour, local, verdict):
+    summary = summary_of(tmp_path, behaviour, body, local=local)
+
+    assert summary.verdict == verdict, summary.because
+    assert any(UNCHECKED in each for each in summary.remarks) == (not local)
+
+
+@pytest.mark.parametrize(
+    ("behaviour", "verdict"), [("", "passed"), ("lags", "passed"), ("empty", "failed")]
+)
+def test_the_writes_of_calls_are_read_at_each_node(tmp_path, behaviour, verdict):
+    summary = summary_of(tmp_path, behaviour, CALLS)
+
+    assert summary.verdict == verdict, summary.because
+
+
+@pytest.mark.parametrize("body", [LOAD, f"{CALLS}\n {LOAD}"], ids=["load", "calls"])
+def test_a_node_that_the_workload_leaves_out_is_skipped(tmp_path, body):
+    summary = summary_of(tmp_path, "empty", body, targets="nodes n1")
+
+    assert summary.verdict == "passed", summary.because
+
+
+@pytest.mark.parametrize("nodes", [2, 3])
+@pytest.mark.parametrize(("behaviour", "verdict"), [("slow", "passed"), ("slow empty", "failed")])
+def test_a_node_that_starts_slowly_is_awaited(tmp_path, nodes, behaviour, verdict):
+    summary = summary_of(tmp_path, f"forwards {behaviour}", CRASH, local=LOCAL, nodes=nodes)
+
+    assert summary.verdict == verdict, summary.because
+
+
+def test_shards_that_redirect_lack_nothing(tmp_path):
+    summary = summary_of(tmp_path, "shards", LOAD)
+
+    assert summary.verdict == "passed", summary.because
