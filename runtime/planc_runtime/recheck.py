@@ -47,7 +47,7 @@ from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.results.summary import ScenarioSummary
-from planc_vocabulary.final_read_properties import OF_FINAL_STATE
+from planc_vocabulary.final_read_properties import NEED_FINAL_READS_OF_EACH_NODE
 from planc_vocabulary.format_versions import UnsupportedVersion
 from planc_vocabulary.windowed_properties import OF_SESSIONS
 
@@ -300,7 +300,7 @@ def _verdict(wanted: str, history: History, given: Mapping[str, Any], budget: Bu
     check = partial(HISTORY_CHECKS[wanted], options=given, budget=budget)
     verdict = check(history)
     if verdict.result is Result.FAILED:
-        covered = history if wanted in OF_FINAL_STATE else on_route(wanted, history)
+        covered = history if wanted in NEED_FINAL_READS_OF_EACH_NODE else on_route(wanted, history)
         verdict = verdict if len(covered) == len(history) else check(covered)
     if verdict.result is Result.FAILED:
         return verdict

@@ -14,14 +14,14 @@ PROPERTY = rf"expect history(?: of (?P<load>\w+))? is (?P<name>[\w-]+){WINDOW}"
 NO_LOST_WRITE = "expect no acknowledged write is lost"
 _REGISTER_VERBS = {"read", "write", "cas", "delete"}
 _OF_FINAL_STATE = {"set-total", "at-least-once", "exactly-once", "queue-total"}
-"""The properties that hold at each node, also at one that the client avoids."""
+"""The properties that hold at each node, also at a follower that the client avoids."""
 _INSERTIONS = {"add", "append", "enqueue"}
 
 
 def history_property(passed, load, name, window):
     if name not in _PROPERTIES:
         raise CannotAudit(f"there is no rule for `{name}`")
-    operations = _operations(passed, covers_all_nodes=name in _OF_FINAL_STATE)
+    operations = _operations(passed, covers_followers=name in _OF_FINAL_STATE)
     if load:
         keys = {each.key for each in operations if each.workload == load}
         operations = [e for e in operations if e.workload in (load, "") and e.key in keys]
@@ -31,14 +31,14 @@ def history_property(passed, load, name, window):
     return _PROPERTIES[name](operations)
 
 
-def _operations(passed, *, covers_all_nodes):
+def _operations(passed, *, covers_followers):
     """Return every request up to the next step, whichever check has sent it."""
     until = passed.next_step
     return [
         each
         for each in passed.record.history
         if each.invoked < until and not each.extra.get("internal")
-        if covers_all_nodes or not each.extra.get("off_route")
+        if not each.extra.get("off_route") or (covers_followers and each.extra.get("at_follower"))
     ]
 
 
@@ -181,7 +181,7 @@ def _exactly_once(operations):
 
 
 def no_lost_write(passed):
-    operations = [e for e in _operations(passed, covers_all_nodes=True) if e.invoked <= passed.at]
+    operations = [e for e in _operations(passed, covers_followers=True) if e.invoked <= passed.at]
     groups = [(_missing_values, each) for each in _registers(operations)]
     groups += [(_missing_elements, each) for each in _collections(operations)]
     groups = [(missing, each) for missing, each in groups if _final_reads(each)]

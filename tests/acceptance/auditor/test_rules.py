@@ -183,7 +183,7 @@ CASES = {
     ),
     "a stale read at a node that the client avoids": (
         {"text": "expect no acknowledged write is lost"}
-        | {"history": [*TWO_WRITES, FRESH, STALE | {"extra": {"off_route": True}}]},
+        | {"history": [*TWO_WRITES, FRESH, STALE | {"extra": AT_FOLLOWER}]},
         {"text": "expect history is linearizable"},
     ),
     "a missing element with padding": (

@@ -34,9 +34,14 @@ class Route:
         is_replica = endpoint.is_replica is not None and endpoint.is_replica()
         return is_replica or not may_choose_node(self.client)
 
+    @property
+    def has_shared_data(self) -> bool:
+        """A visitor's session may exist on one node only."""
+        return not (self.client.cookies and self.client.token is None)
+
     def shares_data(self, node: str | None) -> bool:
-        """Return whether a node must get the client's data. A visitor's session may be on one."""
-        return not (self.omits(node) or (self.client.cookies and self.client.token is None))
+        """Return whether a node must get the client's data."""
+        return self.has_shared_data and not self.leaves_out(node)
 
     def omits(self, node: str | None) -> bool:
         """Return whether no load could have sent such a request to the node that has answered."""

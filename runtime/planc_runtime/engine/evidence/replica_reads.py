@@ -52,7 +52,7 @@ class ReplicaReads:
         that refuses by design thus leaves no key unread.
         """
         reference, nodes = _successes(reads), self.reader.serving_nodes
-        if not reference:
+        if not (reference and self.reader.route.has_shared_data):
             return self._report
         if fault := next(filter(self._may_hold_back, self.faults), None):
             self._report.remarks.append(

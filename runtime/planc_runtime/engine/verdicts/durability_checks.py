@@ -16,6 +16,7 @@ from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs
+from planc_vocabulary.excuses import AVOIDED_NODE
 
 _AS_PROPERTY = HistoryIs(None, LOST)
 
@@ -27,8 +28,15 @@ class DurabilityChecks:
     async def acknowledged_writes(self, wanted: AcknowledgedWrites) -> Verdict:
         """Evaluate `no acknowledged write is lost`, or that some is."""
         checks = self.checks
+        on_route = replace(checks, keeps_to_route=True)
         with checks.time_limit.suspended():
-            verdict = checks.unless_replica_failed(await self._durability(wanted))
+            verdict = await DurabilityChecks(on_route)._durability(wanted)
+        verdict = checks.unless_replica_failed(verdict)
+        if verdict.result is Result.PASSED and (left_out := checks.reads_off_route(_AS_PROPERTY)):
+            options = {"faults": checks.applied_faults()}
+            with_all = checks.check(LOST, checks.history(_AS_PROPERTY), options)
+            if with_all.result is Result.FAILED:
+                verdict = verdict.excused_by(AVOIDED_NODE.used(left_out))
         verdict = await checks.unless_refuted_by_probes(_AS_PROPERTY, None, verdict)
         verdict = checks.convergence.with_probe_lag(verdict)
         return inverted(verdict, wanted.describe()) if wanted.lost else verdict

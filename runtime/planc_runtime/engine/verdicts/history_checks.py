@@ -42,7 +42,7 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.expectations import HistoryIs
 from planc_vocabulary.excuses import AVOIDED_NODE, PROBE_KEY_MISSED
-from planc_vocabulary.final_read_properties import NEED_DRAIN, OF_FINAL_STATE
+from planc_vocabulary.final_read_properties import NEED_DRAIN
 from planc_vocabulary.implied_checks import OF_LOCKS
 from planc_vocabulary.windowed_properties import (
     OF_SESSIONS,
@@ -95,7 +95,7 @@ class HistoryChecks:
 
     def reads_off_route(self, wanted: HistoryIs) -> int:
         """Count the reads that can show that data has survived, but violate nothing if stale."""
-        if wanted.prop in OF_FINAL_STATE:
+        if wanted.prop in NEED_FINAL_READS_OF_EACH_NODE:
             return 0
         history = self._operations(wanted)
         return len(history) - len(on_route(wanted.prop, history))
