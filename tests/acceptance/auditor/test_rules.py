@@ -93,6 +93,7 @@ OUTAGE = [
     *every_second("write", "k", "1", first=8),
 ]
 TWO_WRITES = [operation("write", "k", "1", at=1), operation("write", "k", "2", at=2)]
+AT_FOLLOWER = {"off_route": True, "at_follower": True}
 STALE, FRESH = (operation("final_read", "k", at=8 + n, value=n + 1) for n in range(2))
 CRASH = [fault("crash", 1.5, 7.5)]
 WAITED = {"result": {"data": {"value": 8}}}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Hashable, Iterable, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import inf
 
@@ -70,8 +70,14 @@ class ReplicaReads:
             expected = nodes
         await run_concurrently(self._ask_for_the_rest(node, reference) for node in expected)
         await run_concurrently(self._await_copy(node, reference) for node in nodes)
+        for node in (each for each in nodes if self._is_replaced_primary(each, reference)):
+            del self._answers[node]
+            self._report.remarks.append(
+                f"the data of {self._name(node)} was not checked, because another node has taken "
+                "over, and it has not rejoined"
+            )
         self._record_differences(reference)
-        self._remark_on_unchecked(nodes)
+        self._remark_on_unchecked(list(self._answers))
         return self._report
 
     def _may_hold_back(self, fault: FaultSummary) -> bool:
@@ -125,20 +131,33 @@ class ReplicaReads:
         nodes = self.reader.client_factory.topology.nodes_of(self.reader.cluster_tag.name or "")
         node = next(each for each in nodes if each.name == name)
         own = (each for each in self.faults if node.display_name in each.targets)
-        return node.spare or any(each.kind in DAMAGING or self._has_retired(each) for each in own)
+        is_damaged = any(each.kind in DAMAGING for each in own)
+        return node.spare or is_damaged or self._was_left_down(name, {"stop"})
 
-    def _has_retired(self, fault: FaultSummary) -> bool:
-        """Return whether the plan has stopped a node, which only the end of a block has started."""
-        ends = (block.end for block in self.phases.blocks)
-        return fault.kind == "stop" and any(fault.start < e <= (fault.end or inf) for e in ends)
+    def _was_left_down(self, node: str, kinds: Collection[str]) -> bool:
+        """Return whether only the end of a block has started a node again."""
+        own = (e for e in self.faults if e.kind in kinds and self._name(node) in e.targets)
+        ends = [block.end for block in self.phases.blocks]
+        return any(fault.start < end <= (fault.end or inf) for fault in own for end in ends)
+
+    def _is_replaced_primary(self, node: str, reference: _Reads) -> bool:
+        """After a promotion by hand, the old primary leads on until someone demotes it."""
+        leaders = {each.node for each in self.reader.endpoints if each.leads and each.leads()}
+        successors = {read.node for read in reference.values()}
+        is_rival = node in leaders - successors and successors <= leaders
+        return is_rival and self._was_left_down(node, HEALED_BY_START)
 
     async def _await_copy(self, node: str, reference: _Reads) -> None:
         """Wait out the lag that the plan's own reads cannot see, because it is no stale read."""
         now = self.reader.world.now
         deadline = now() + CONVERGENCE
+        # A node reports its role only some time after its start.
+        has_roles = any(each.leads for each in self.reader.endpoints)
+        may_be_replaced = has_roles and self._was_left_down(node, HEALED_BY_START)
         while now() < deadline:
             differing = _differing(self._own(node), reference)
-            if not (hidden := [read.args for read in differing if OFF_ROUTE in read.extra]):
+            hidden = [read.args for read in differing if OFF_ROUTE in read.extra or may_be_replaced]
+            if not hidden or self._is_replaced_primary(node, reference):
                 return
             await asyncio.sleep(PAUSE)
             await self._ask(node, hidden)
