@@ -195,7 +195,7 @@ def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
                        lines=(line(a, old), line(b, new)), caveat=caveat)  # fmt: skip
     compare_timeouts(differ, old, new)
     compare_workload_rates(differ, old, new)
-    if dict(old.mix) != dict(new.mix):
+    if dict(old.mix) != dict(new.mix) and shares(differ.old, old) != shares(differ.new, new):
         verdict = workload_comparison.compare_mixes(
             shares(differ.old, old), shares(differ.new, new)
         )

@@ -41,6 +41,8 @@ class Recovery:
 
     async def check_before_heal(self, *, completed: bool) -> None:
         """Judge what the last heal would hide. `completed` is False after an error."""
+        kept = (e for e in self.healings.applied if e.is_permanent and e.record.end is None)
+        self.recorder.notes.faults_for_good = [each.record for each in kept]
         if self.config.comparison_of:
             # A step of a comparison run fails if it relies on a fault.
             if completed or self.recorder.notes.ending is Ending.FAILED_STEP:

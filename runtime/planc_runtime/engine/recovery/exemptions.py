@@ -202,8 +202,8 @@ class Exemptions:
 
     def _is_never_healed(self, fault: ActiveFault) -> bool:
         """The end of the scenario also heals a fault `for good`, but only to clean up."""
-        is_kept = fault.is_permanent or fault.record.end is None
-        return is_kept and end_of(fault) >= self.phases.body_end
+        kept = self.recorder.notes.faults_for_good
+        return fault.record.end is None or any(fault.record is each for each in kept)
 
     def _outlasts_load(self, fault: ActiveFault) -> bool:
         body_end = self.phases.body_end

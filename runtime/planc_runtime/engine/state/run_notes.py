@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 
 from planc_runtime.engine.scenario_config import Refusal, RefusedLoad
+from planc_runtime.results.summary import FaultSummary
 from planc_runtime.results.verdict_rule import Ending
 from planc_vocabulary.excuses import Excused
 
@@ -81,6 +82,8 @@ class RunNotes:
     refused: list[RefusedLoad] = field(default_factory=list)
     confirmed: set[Refusal] = field(default_factory=set)
     """The refusals of a failed run that this comparison run has too."""
+    faults_for_good: list[FaultSummary] = field(default_factory=list)
+    """Those that were still active after the last statement."""
     judged_by_majority: set[str] = field(default_factory=set)
     """The workloads that had to be served without a minority of their cluster."""
     given_up: set[str] = field(default_factory=set)
