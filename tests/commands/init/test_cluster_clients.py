@@ -43,6 +43,7 @@ SYSTEMS = {
         ("--command", f"{STORE} tcp {{node.ip}} {{port.tcp}} SYNCS"),
         {
             r'(\w+)(\(.*line ")\{TODO\}': r"\1\2\1",
+            '"local_read': '"read',
             "returns TODO": "returns json(reply).value",
             "fails when TODO": "fails when json(reply).refused",
             "unknown when TODO": 'unknown when reply == ""',
@@ -54,6 +55,7 @@ SYSTEMS = {
             "over grpc": 'over grpc "store.proto"',
             r"TODO\.TODO": "Store.Call",
             r"(\w+)(\(.*todo: )TODO": r'\1\2"\1"',
+            '"local_read': '"read',
             "returns TODO": "returns message.value",
             "fails when TODO": "fails when message.refused",
         },

@@ -25,7 +25,7 @@ def test_each_marked_line_is_an_error_until_it_is_filled_in(
     assert main(["init", "--command", COMMAND, "--nodes", "5"]) == 0
     assert "nodes 5 of server" in PLAN.read_text()
     assert main(["run"]) != 0
-    assert "".join(capsys.readouterr()).count("this line is not filled in") == 5
+    assert "".join(capsys.readouterr()).count("this line is not filled in") == 6
 
     filled = PLAN.read_text().replace("{TODO}", "kv").replace("when TODO", "when status.leads", 1)
     filled = filled.replace("when TODO", "when code == 404")
