@@ -85,7 +85,8 @@ GROUPS = {
         # The node is left down, since the check of recovery would find the defect in any variant.
         # So would the check that each operation works at first, if no write preceded the restart.
         'call api.write("a", 1)\n'
-        f"{RESTARTED} run traffic for 3s {{ at 2900ms crash n1 for good }}\n expect availability $x >= 60%",
+        f"{RESTARTED} run traffic for 3s {{ at 2900ms crash n1 for good }}\n"
+        "expect availability $x >= 60%",
         ("of write", "of read", ""),
         "writes_fail",
     ),

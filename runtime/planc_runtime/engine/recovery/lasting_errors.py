@@ -224,7 +224,7 @@ class LastingErrors:
                     yield each
 
     def _is_unseen(self, suspect: Suspect, ending: LoadEnding) -> bool:
-        """Return whether the run ended before a suspect's nodes got its operation again."""
+        """Return whether a suspect's nodes have not served its operation since the heal."""
         healed, cluster = ending.healing.healed_at, ending.workload.on.name
         return ending.healing.is_direct and not any(
             o.invoked >= healed and o.f == suspect.operation and o.served and not is_probe(o)

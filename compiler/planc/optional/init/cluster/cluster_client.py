@@ -104,7 +104,7 @@ class ClusterClient:
         """Ask for the read without which a follower that forwards reads stays unchecked."""
         for read in (each for each in self.data.operations if each.name == "read"):
             request = self._request(read)
-            yield "# A read that a node answers from its own copy. Without it, planc cannot tell"
+            yield "# A read that a node answers with its own copy. Without it, planc cannot tell"
             yield "# whether a follower that forwards reads to its leader has the data."
             line = f"{LOCAL_READ}({', '.join(read.parameters)}) {request}".rstrip()
             # Only the team knows whether a request that needs no change is a local one.
