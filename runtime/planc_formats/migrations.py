@@ -165,7 +165,12 @@ def upgrade_trends(database: sqlite3.Connection) -> None:
     )
 
 
-# --- the `.sum` file of a learned plan ---
+# --- a learned plan and its `.sum` file ---
+
+
+def upgrade_gap(text: str) -> str:
+    """Reword the line with which `planc init` has noted that a plan checks no write."""
+    return re.sub("^a successful (request|write)", "a checked write", text)
 
 
 def upgrade_checksums(text: str) -> str:

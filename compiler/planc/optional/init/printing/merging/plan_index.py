@@ -8,9 +8,10 @@ from typing import NamedTuple
 from planc.optional.init.printing.merging.operation_shapes import is_same_write, is_write, shape
 from planc.optional.init.printing.merging.plan_items import Item, all_of, file_item
 from planc.syntax import nodes as n
+from planc_formats.migrations import upgrade_gap
 
-_NO_WRITE = ("a checked write", "a successful request", "a successful write")
-"""How each release has begun the gap of a plan that checks no write. Only the text remains."""
+_NO_WRITE = "a checked write"
+"""The start of the gap of a plan that checks no write. Only the text remains in the plan."""
 
 
 class OperationName(NamedTuple):
@@ -33,7 +34,7 @@ def gap_of(node: n.Node) -> str:
     """Return the text of a line with which `planc init` has made a plan inconclusive."""
     found = node.expectation if isinstance(node, n.Expect) else None
     text = shape(found.name) if isinstance(found, n.ExpectReached) else ""
-    return text if "planc init" in text else ""
+    return upgrade_gap(text) if "planc init" in text else ""
 
 
 class PlanIndex:
