@@ -62,7 +62,7 @@ PLANC = frozenset(
         "every_illegal_transition_is_refused", "matches_schema", "during_faults",
         "outside_faults", "before_faults", "after_heal", "between_marks", "scenario", "cases",
         "marked_row", "cell",
-        "compose", "for_values", "library", "inject", "quantity", "sql", "param", "env", "facts",
+        "compose", "for_values", "library", "inject", "quantity", "sql", "param", "env",
     }
 )  # fmt: skip
 """The allowed functions of `planc_runtime.api`."""

@@ -29,7 +29,8 @@ plan "A weak plan"
 use "systems/register.plan"
 
 scenario "reads see the latest write" {
-  stress off
+  catches stale_read
+  stress  off
   run kv for 3s at 50/s
   expect history is linearizable
 }
@@ -39,7 +40,7 @@ scenario "reads see the latest write" {
 ```console
 $ planc lint plans/weak.plan
 warning[single-client]: `linearizable` is checked with one client, so no operations overlap
- --> plans/weak.plan:8:3
+ --> plans/weak.plan:9:3
 ...
   = help: declare `workload kv on register`, with the lines `client kv` and `clients 8`
 ...
