@@ -208,7 +208,7 @@ def test_removing_the_local_read_is_weaker(tmp_path: Path) -> None:
 
     comparison = compare(*snapshots(str(tmp_path / "old"), str(tmp_path / "new")))
 
-    assert [each.verdict for each in comparison.changes] == [Verdict.WEAKER]
+    assert {each.verdict for each in comparison.changes} - {Verdict.NEUTRAL} == {Verdict.WEAKER}
 
 
 def test_a_fallback_of_triggers_is_weaker(tmp_path: Path) -> None:

@@ -195,10 +195,9 @@ def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
                        lines=(line(a, old), line(b, new)), caveat=caveat)  # fmt: skip
     compare_timeouts(differ, old, new)
     compare_workload_rates(differ, old, new)
-    if dict(old.mix) != dict(new.mix) and shares(differ.old, old) != shares(differ.new, new):
-        verdict = workload_comparison.compare_mixes(
-            shares(differ.old, old), shares(differ.new, new)
-        )
+    if dict(old.mix) != dict(new.mix):
+        sent = shares(differ.old, old), shares(differ.new, new)
+        verdict = NEUTRAL if sent[0] == sent[1] else workload_comparison.compare_mixes(*sent)
         differ.add(verdict, "workload", f"the mix of {name}", old, new,
                    texts=(mix_text(old), mix_text(new)),
                    caveat=stricter_edit_caveats.always(
