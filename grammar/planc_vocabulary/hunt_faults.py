@@ -13,6 +13,8 @@ INCIDENT_KINDS = DAMAGING | {"cut_silently", "cut_mid_reply", "hang_up", "crash_
 """Faults that a hunt injects only in the incidents with which it opens."""
 FINDING_TITLE_PREFIX = "Found by a hunt: "
 """The beginning of the title of each plan that a hunt writes, in any version."""
+HUNTED = "hunted"
+"""The tag of a scenario that a hunt has written, as a trial or as a finding."""
 IN_ROUNDS = "in-rounds"
 """The tag of a scenario in which each `heal` ends a round of faults and checks."""
 INTERRUPTED_ACTIONS = "interrupted-actions"

@@ -22,6 +22,9 @@ _REPLAYS = "hunt-results.md#how-often-a-finding-fails"
 _ACTIONS = "hunt-results.md#tags-of-actions-and-damage"
 
 VERDICT_TAGS = {
+    hunt_faults.HUNTED: VerdictTag(
+        "recovery and test commands are judged as in a hunt", "recovery.md#in-a-hunt"
+    ),
     hunt_faults.IN_ROUNDS: VerdictTag(
         "each `heal` without a target ends a round, which is judged by itself",
         "hunt-results.md#scenarios-in-rounds",

@@ -1,4 +1,4 @@
-"""The error for a cluster that may be a worker, and that planc cannot start by itself."""
+"""The diagnostic for a cluster that may be a worker, and that planc cannot start by itself."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.scenario_dependencies import dependencies_of
 from planc.analysis.symbol_tables import Symbol
+from planc.diagnostics import Severity
 from planc.model.plan import WORKER_NOT_STARTED
 
 
@@ -16,7 +17,11 @@ def allows_idle_workers(scenario: m.Scenario) -> bool:
 
 
 def report_idle_worker(
-    problems: DiagnosticSink, scenario: m.Scenario, worker: m.Cluster, help: str = ""
+    problems: DiagnosticSink,
+    scenario: m.Scenario,
+    worker: m.Cluster,
+    help: str = "",
+    severity: Severity = Severity.ERROR,
 ) -> None:
     if not allows_idle_workers(scenario):
         start = help or f"begin the scenario with `expect ready({worker.name})`"
@@ -25,6 +30,7 @@ def report_idle_worker(
             scenario.title.span,
             f"the scenario does not start `{worker.name}`, so none of its jobs is tested",
             help=f'{start}, or leave it out with `allow {WORKER_NOT_STARTED} "REASON"`',
+            severity=severity,
         )
 
 
@@ -51,7 +57,9 @@ def check_unused_clusters(
         needs = {each.key for each in needed if isinstance(each, m.Cluster)} - {cluster.key}
         for scenario in plan.scenarios:
             if scenario.clusters and _is_missed(scenario, needs, has_ports=has_ports):
-                report_idle_worker(problems, scenario, cluster)
+                # A cluster that needs nothing may have nothing to do with this scenario.
+                severity = Severity.ERROR if needs else Severity.WARNING
+                report_idle_worker(problems, scenario, cluster, severity=severity)
 
 
 def _is_missed(scenario: m.Scenario, needs: set[str], *, has_ports: bool) -> bool:

@@ -39,7 +39,7 @@ from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.overlaps import BlockEntry
 from planc_runtime.plan.scenario_requirements import ScenarioRequirements, requirements
 from planc_runtime.plan.variables import Variable
-from planc_vocabulary.hunt_faults import FINDING_TITLE_PREFIX
+from planc_vocabulary.hunt_faults import HUNTED
 from planc_vocabulary.module_header import generated_from
 from planc_vocabulary.scenario_facts import Facts, Feature, facts_in
 
@@ -105,7 +105,7 @@ class ScenarioDeclaration:
     @property
     def is_hunted(self) -> bool:
         """Whether a hunt has written it, as a trial or as a finding."""
-        return self.plan.title.startswith(FINDING_TITLE_PREFIX)
+        return HUNTED in self.all_tags
 
     @property
     def columns(self) -> list[str]:

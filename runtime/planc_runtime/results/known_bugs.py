@@ -8,7 +8,7 @@ from __future__ import annotations
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import ScenarioSummary
-from planc_vocabulary.hunt_faults import FINDING_TITLE_PREFIX
+from planc_vocabulary.hunt_faults import HUNTED
 from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 from planc_vocabulary.result_kinds import IS_CHECK, ResultKind
 
@@ -79,7 +79,7 @@ def _has_fault_caused_outage(summary: ScenarioSummary) -> bool:
     if not starts or any(each < min(starts) for each in exits):
         return False
     outages = {ResultKind.UNEXPECTED_EXIT, ResultKind.CRASH_LOOP, ResultKind.NOT_SERVING}
-    if summary.plan_title.startswith(FINDING_TITLE_PREFIX) or NEIGHBOURING_STEPS in summary.tags:
+    if not {HUNTED, NEIGHBOURING_STEPS}.isdisjoint(summary.tags):
         # A hunt states the recovery as an `eventually`. Elsewhere, one may wait for anything.
         outages.add(ResultKind.MISSED_DEADLINE)
     return any(e.result is Result.FAILED and e.kind in outages for e in summary.expectations)

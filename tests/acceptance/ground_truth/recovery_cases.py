@@ -7,7 +7,6 @@ from pathlib import Path
 from random import Random
 
 from planc_runtime.results.summary import ScenarioSummary
-from planc_vocabulary.hunt_faults import FINDING_TITLE_PREFIX
 
 from .families import FAMILIES
 from .families.plans import REGISTER
@@ -78,11 +77,11 @@ class Case:
     @property
     def plan(self) -> str:
         parts = [self._store(), self.others]
-        return f"""plan "{FINDING_TITLE_PREFIX * self.is_hunted}Recovery"
+        return f"""plan "Recovery"
 {"".join(reversed(parts) if self.others_first else parts)}
 scenario "cell" {{
   stress {self.stress}
-  {"tags in-rounds" * self.is_hunted}
+  {"tags hunted, in-rounds" * self.is_hunted}
   {self.before}
   run {self.workloads} for {self.length} {{
     {self.timeline}

@@ -160,7 +160,7 @@ scenario "s" {
   expect availability == 100%
 }
 """
-    PLAN.write_text(head.replace('plan "', 'plan "Found by a hunt: ') + scenario)
+    PLAN.write_text(head + scenario.replace("{\n", "{\n  tags hunted\n", 1))
 
     assert verdict() == "passed"
     PLAN.write_text(head + scenario)

@@ -157,7 +157,7 @@ def test_a_load_generator_can_serve_other_checks(project, monkeypatch, plant, ve
 
 @pytest.mark.usefixtures("_namespaces")
 def test_a_hunt_cannot_use_a_command_that_cannot_fail(project):
-    text = plan(f"{BROWSE} careless /", RESTART).replace('plan "', 'plan "Found by a hunt: ', 1)
+    text = plan(f"{BROWSE} careless /", f"tags hunted\n{RESTART}")
     [summary] = ran(project, text, on="local")
     assert summary.verdict == "inconclusive", summary.because
     assert BLIND in summary.because

@@ -13,7 +13,7 @@ from planc_runtime.optional.suites import runner
 
 pytestmark = pytest.mark.system
 LOAD = "run tests for 400ms { crash db1 }\n"
-HUNTED = "# as in a hunt\n"
+HUNTED = "tags hunted\n"
 """The first line of a body whose plan gets the title of a finding."""
 HUNT = HUNTED + LOAD
 
@@ -25,8 +25,7 @@ def _namespaces():
 
 
 def run(project, command, body="run tests", settings="", **options):
-    title = "Found by a hunt: p" if body.startswith(HUNTED) else "p"
-    text = f'plan "{title}"\nuse "shop.plan"\nworkload tests on api {{\n'
+    text = 'plan "p"\nuse "shop.plan"\nworkload tests on api {{\n'
     text += f'  command "{command}"\n  {settings}\n}}\n'
     return ran(project, f'{text}scenario "s" {{\n{body}\n}}\n', **{"on": "local", **options})[0]
 

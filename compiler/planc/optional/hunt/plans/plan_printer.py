@@ -31,6 +31,7 @@ from planc.vocabulary.incident_steps import REJOIN
 from planc_host import bundled_libraries
 from planc_vocabulary.hunt_faults import (
     FINDING_TITLE_PREFIX,
+    HUNTED,
     IN_ROUNDS,
     INTERRUPTED_ACTIONS,
     RESTORED_FILES,
@@ -136,10 +137,10 @@ class _PlanPrinter:
                 yield from (*self._step(declaration), "")
 
         body = [*map(text, covers), f"catches {trial.planted_bug}" if trial.planted_bug else ""]
-        tags = [IN_ROUNDS] if is_in_rounds(trial) else []
+        tags = [HUNTED, IN_ROUNDS] if is_in_rounds(trial) else [HUNTED]
         tags += [NEIGHBOURING_STEPS] if trial.script and trial.schedule else []
         tags += [*_tags_of_faults(trial), *more_tags]
-        body += [f"tags {', '.join(tags)}"] if tags else []
+        body += [f"tags {', '.join(tags)}"]
         body += [*map(text, base.settings)]
         body += [f"seed {trial.seed}", f"simulator {CURRENT}"]
         body += [f"timeout {_OPENING_TIMEOUT}"] if trial.episode and trial.earlier else []

@@ -12,7 +12,7 @@ from planc.tools.diff.canonical_form import Form, contains
 from planc.tools.diff.recovery.scenario_trace import Bound, Fault, Lines, Trace
 from planc.tools.diff.revision_snapshot import Revision
 from planc_vocabulary import recovery_exemptions as table
-from planc_vocabulary.hunt_faults import FINDING_TITLE_PREFIX
+from planc_vocabulary.hunt_faults import HUNTED
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.recovery_exemptions import Checked, Exemption
 
@@ -202,7 +202,7 @@ def _follower(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
 
 
 def _fails_without_fault(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
-    if test.plan.title.startswith(FINDING_TITLE_PREFIX):
+    if HUNTED in (*test.plan.tags, *test.scenario.tags):
         for each in test.workloads:
             if isinstance(each, m.Suite):
                 yield Cause(test.side.identity(each.key), needs=test.side.identity(each.key))
