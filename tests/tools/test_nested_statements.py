@@ -128,6 +128,7 @@ def test_a_hint_gives_the_time_of_steps_at_their_use(tmp_path):
         (f"{LOAD}; together {{ let x = call kv.read(1) }}; invariant expect x == 3", "x == 3", "?"),
         ("let x = 0; run traffic for 5s { at 1s set x = 1 }; invariant expect x == 1", "", "x =="),
         ("run traffic for 5s {; let v = n2; always v.running; at 1s crash n1; }", "let v", "?"),
+        (f"{LOAD}; always n2.running; crash n1", "always n2.running", "?"),
         ("run traffic for 5s { watched(n2) }", "always n2.running", "watched"),
         (
             "run traffic for 5s {; for n in [n2] {; always n.running; at 1s pause n; }; }",

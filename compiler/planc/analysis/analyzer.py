@@ -22,7 +22,7 @@ from planc.analysis.idle_workers import check_unused_clusters
 from planc.analysis.implied_declarations import imply_clusters, imply_workloads
 from planc.analysis.mock_resolver import mock
 from planc.analysis.preflight import check_declarations, check_plan
-from planc.analysis.preflight.early_checks import check_early_checks
+from planc.analysis.preflight.early_lines import check_early_lines
 from planc.analysis.preflight.serial_rounds import check_serial_rounds
 from planc.analysis.project_loader import Project, SourceTree
 from planc.analysis.python_module_checks import PythonModules
@@ -87,7 +87,7 @@ class Analyzer:
                 check_plan(self.problems, plan, self.resolver.names.model)
                 check_unused_clusters(self.problems, plan, self.registry)
                 if (source := file.tree.source) is not None:
-                    check_early_checks(self.problems, plan, source, self.resolver.names.model)
+                    check_early_lines(self.problems, plan, source, self.resolver.names.model)
                 self.check_parameters(file, plan)
             return plan
         if header is None:

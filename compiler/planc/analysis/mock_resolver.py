@@ -13,7 +13,6 @@ from planc.analysis.http_methods import is_http_method
 from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.symbol_tables import Symbol
-from planc.diagnostics import Severity
 from planc.syntax import nodes as n
 from planc.vocabulary.keywords import HTTP_METHODS
 from planc_vocabulary.route_paths import covers
@@ -70,7 +69,7 @@ def own_mock(resolver: ExpressionResolver, symbol: Symbol) -> m.Mock:
 
 
 def _check_reachable(resolver: ExpressionResolver, routes: tuple[m.MockRoute, ...]) -> None:
-    """Warn about each route that no request can match."""
+    """Report each route that no request can match."""
     for position, route in enumerate(routes):
         path = str(route.path.value)
         earlier = (each for each in routes[:position] if each.method == route.method)
@@ -90,7 +89,6 @@ def _check_reachable(resolver: ExpressionResolver, routes: tuple[m.MockRoute, ..
             message,
             help=help,
             first=first,
-            severity=Severity.WARNING,
         )
 
 

@@ -23,7 +23,6 @@ from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.symbol_tables import Symbol
 from planc.analysis.tls_settings_resolver import tls_words
 from planc.analysis.tolerance_resolver import tolerance
-from planc.diagnostics import Severity
 from planc.syntax import nodes as n
 from planc.vocabulary.keywords import SIGNALS
 from planc_vocabulary.protocols import PROTOCOLS
@@ -279,7 +278,6 @@ class _ServiceResolver:
                 node.has.span,
                 "this probe has no response, so the condition after `has` is ignored",
                 help="remove it, or probe with an HTTP request, `grpc` or `exec`",
-                severity=Severity.WARNING,
             )
         has = (
             resolve_has(self.calls, node.has, self.response_scope(node.probe)) if node.has else None

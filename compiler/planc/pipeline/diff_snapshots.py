@@ -44,6 +44,8 @@ Progress = Callable[[int, int], None]
 _READABLE_DESPITE = (
     "allow-weaker", "hidden-field", "hidden-measure", "read-at-each-use", "unknown-role",
     "worker-not-started",
+    "line-starts-first", "idle-statement", "down-node-left-out", "impossible-value",
+    "untyped-condition", "has-without-response", "unreachable-route",
 )  # fmt: skip
 """The errors that leave a whole model. The previous version of a plan may have them, so that the
 change that removes them is compared like any other.

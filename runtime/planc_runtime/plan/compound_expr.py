@@ -29,7 +29,6 @@ from planc_runtime.plan.scope import (
 )
 from planc_runtime.plan.truth import (
     LIST_CONDITIONS,
-    QUANTIFIERS,
     checked_list,
     either_is,
     is_true,
@@ -319,10 +318,15 @@ class Call(Expr):
 
     def value(self, scope: Scope) -> Any:
         values = [self._argument(argument, scope) for argument in self.arguments]
-        if self.name in QUANTIFIERS:
-            require_each_node(self.name, self.arguments[0], values[0], scope)
-        if scope.strict_types and self.name in LIST_CONDITIONS:
-            values[0] = checked_list(self.name, self.arguments[0], values[0], scope)
+        if self.name not in LIST_CONDITIONS:
+            return self._apply(values, scope)
+        argument, items = self.arguments[0], values[0]
+        checked = checked_list(self.name, argument, items, scope) if scope.strict_types else items
+        result = self._apply([checked], scope)
+        require_each_node(self.name, result, argument, items, scope)
+        return result
+
+    def _apply(self, values: list[Any], scope: Scope) -> Any:
         try:
             return self.function(scope, *values) if self.wants_scope else self.function(*values)
         except (TypeError, ValueError, KeyError, IndexError) as error:

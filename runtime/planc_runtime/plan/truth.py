@@ -45,11 +45,13 @@ def either_is(deciding: bool, left: Any, right: Any, scope: Scope) -> bool:
     return is_true(right, scope) is deciding
 
 
-def require_each_node(quantifier: str, argument: Any, values: Any, scope: Scope) -> None:
-    """Raise NodeDown if the result of `all` or `any` depends on a node that is down."""
+def require_each_node(
+    function: str, result: bool, argument: Any, values: Any, scope: Scope
+) -> None:
+    """Raise NodeDown if the result of one of `LIST_CONDITIONS` depends on a node that is down."""
     if not isinstance(values, Each) or not values.left_out or scope.omits_down_nodes:
         return
-    is_decided = not all(values) if quantifier == "all" else any(values)
+    is_decided = result if function == "any" else not result
     if not is_decided:
         raise NodeDown(
             f"{describe_left_out(argument, values)}; write `running(...)` for the other nodes",

@@ -89,7 +89,11 @@ NODES = {
     "crash n1; expect not any(nodes(c).status.leads)": "failed",
     "crash n2; expect any(nodes(c).status.leads)": "passed",
     "crash n2; expect all(running(c).status.healthy)": "passed",
-    "crash n2; expect same(nodes(c).status.leads)": "passed",
+    "crash n2; expect same(running(c).status.healthy)": "passed",
+    "when n2.running { crash n2 }; expect same(nodes(c).status.healthy)": "failed",
+    "over 3s { crash n2 for 1s; eventually within 2s same(nodes(c).status.healthy) }": "passed",
+    "always same(nodes(c).status.healthy); crash n2 for 2s": "passed",
+    "always same(nodes(c).status.healthy); crash n2; wait 1s": "inconclusive",
     f"crash n2; expect {ALL} or not n2.running": "passed",
     "expect all(c.status.healthy)": "passed",
     f"always {ALL}; crash n2 for 2s": "passed",
@@ -131,8 +135,9 @@ RUNS = {
 }
 LOWEST = "expect min(nodes(c).status.count) == 0"
 WARNS = {
-    f"crash leader(c); {LOWEST}": True,
-    f"for n in [n2] {{ pause n }}; {LOWEST}": True,
+    f"when n1.running {{ crash n2 }}; {LOWEST}": True,
+    f"crash n2; when n1.running {{ {LOWEST} }}": True,
+    "crash leader(c); expect min([n1].status.count) == 0": True,
     f"over 1s {{ stop n2 for good }}; {LOWEST}": True,
     f"over 4s {{ at 2s {LOWEST}; at 1s crash n2 for 2s }}": True,
     "over 4s { always n2.status.healthy; at 3s crash n2 }": True,
@@ -166,8 +171,18 @@ def test_each_scenario_has_the_verdict_of_its_text(project: Path, table: dict[st
 
 
 def test_a_pass_names_the_node_that_it_leaves_out(project: Path) -> None:
-    [summary] = ran(project, plan_of(f"crash n2; {LOWEST}"))
+    [summary] = ran(project, plan_of(f"when n2.running {{ crash n2 }}; {LOWEST}"))
     assert "status(nodes(c)) lacks n2, which is down" in summary.expectations[0].measured
+
+
+@pytest.mark.parametrize("check", [LOWEST, "eventually within 1s same(nodes(c).status.count)"])
+@pytest.mark.parametrize("fault", ["stop n2", "crash leader(c)", "for n in [n2] { pause n }"])
+def test_check_refuses_a_check_that_lacks_a_node_in_every_run(
+    project: Path, fault: str, check: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    (project / "plans/small.plan").write_text(plan_of(f"{fault}; {check}"))
+    assert main(["check"]) == 1
+    assert "error[PLC0340]" in "".join(capsys.readouterr())
 
 
 @pytest.mark.parametrize("body", WARNS)

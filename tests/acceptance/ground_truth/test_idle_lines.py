@@ -21,7 +21,8 @@ def run(project, behaviour, body, client=CLIENT, **parts):
 
 # --- a check before its fault ---
 
-CRASH = "at 1s crash n1 for 1s"
+# The compiler refuses a check below `at 1s crash n1`.
+CRASH = "at 0s {\nwait 1s\ncrash n1 for 1s\n}"
 INDEXES = "eventually within 3s n1.status.indexing"
 STEPS = f"steps indexes() {{ {INDEXES} }}\nfault outage() {{ crash n1 for 1s }}"
 
@@ -38,9 +39,8 @@ def in_block(project, *lines, block="run traffic for 6s", behaviour="stops_index
         (CRASH, "expect n1.status.indexing"),
         (CRASH, "stays for 500ms n1.status.indexing"),
         (CRASH, "indexes()"),
-        ("at 1s outage()", INDEXES),
+        ("at 0s {", "wait 1s", "outage()", "}", INDEXES),
         ("slow links of n1 by 1ms", CRASH, INDEXES),
-        ("for node in nodes(store) {", "at 1s crash node for 1s", INDEXES, "}"),
     ],
     ids=" / ".join,
 )
@@ -67,7 +67,7 @@ def test_the_rule_holds_for_a_fault_that_waits_for_a_step(tmp_path):
     "lines",
     [
         (CRASH, "eventually within 3s not n1.running"),
-        (CRASH, "at 4s pause n1 for 100ms", "eventually within 3s not n1.running"),
+        (CRASH, CRASH.replace("1s", "3s", 1), "eventually within 3s not n1.running"),
         (INDEXES, CRASH),
         (CRASH, f"at 0s {INDEXES}"),
         (CRASH, "repeat every 1s { expect count(nodes(store)) == 1 }"),
@@ -145,7 +145,8 @@ NOTE = "not started, because no line of the scenario names it: `workers`"
 def test_the_result_names_a_worker_that_did_not_start(tmp_path, charges, verdict):
     check = f"expect call api.charges() on store has value == {charges}"
 
-    without = run(tmp_path, "healthy", check, declarations=WORKERS)
+    left_out = f'allow worker-not-started "no job is tested"\n {check}'
+    without = run(tmp_path, "healthy", left_out, declarations=WORKERS)
     named = run(tmp_path, "healthy", f"expect ready(workers)\n {check}", declarations=WORKERS)
 
     assert (without[0], NOTE in without[1], NOTE in named[1]) == (verdict, True, False)

@@ -10,7 +10,7 @@ from planc.syntax import nodes as n
 from planc.syntax import parse
 
 from .compiled import SYSTEM, Observed, defects_of
-from .reference.reports import refused_lines, reported_lines
+from .reference.reports import lines_without_a_node, misplaced_lines, refused_lines, reported_lines
 from .reference.statements import Interpreter, StepFailed
 
 
@@ -22,8 +22,10 @@ class Expected:
     """The lines that need a warning or an error."""
     refused: set[int]
     """The lines that need an error."""
+    misplaced: set[int]
+    """The lines that need an error, unless another error keeps the compiler from reaching them."""
     invalid: set[int]
-    """The lines that fail, unless the compiler has refused them."""
+    """The lines that the compiler may refuse. Otherwise they have their result."""
     parts: list[str]
     clean_up: list[str]
 
@@ -57,14 +59,14 @@ def expected_of(plan: str) -> Expected:
         interpreter.run()
     except StepFailed:
         ended_early = True
-    reported = reported_lines(file) | interpreter.premature_lines
     parts = ["did not run" if e is None else worst(e) for e in interpreter.parts.values()]
     return Expected(
         interpreter.results,
         ended_early,
-        reported,
+        reported_lines(file),
         refused_lines(file),
-        interpreter.invalid_lines,
+        misplaced_lines(file),
+        interpreter.invalid_lines | lines_without_a_node(file),
         parts,
         interpreter.clean_up,
     )
@@ -74,7 +76,10 @@ def disagreement(expected: Expected, observed: Observed) -> str:
     """Return the kind and the details of a difference, with a colon between them, or ""."""
     if accepted := expected.refused - observed.errors:
         return f"not refused: lines {sorted(accepted)}"
-    if wrongly_refused := observed.errors - expected.refused - expected.reported - expected.invalid:
+    if expected.misplaced and not observed.errors:
+        return f"not refused: lines {sorted(expected.misplaced)}"
+    refusable = expected.refused | expected.misplaced | expected.reported | expected.invalid
+    if wrongly_refused := observed.errors - refusable:
         return f"refused: lines {sorted(wrongly_refused)}"
     if observed.errors:
         return ""

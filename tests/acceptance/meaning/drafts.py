@@ -104,7 +104,7 @@ class Draft:
         if "parameters" in self.topics:
             body.insert(0, braces("cluster store", f"set first = {self.random.randint(1, 3)}"))
         head = 'scenario "generated"'
-        if "idle" in self.topics and self.chance(30):
+        if "idle" in self.topics and self.chance(10):
             body.append("never not («n1.status.count»)")
         elif "idle" in self.topics and self.chance(10):
             head += " for size in []"
@@ -368,7 +368,9 @@ class Draft:
                 f"eventually within {self.ticks(4)} not {node}.running",
             )
         )
-        lines = self.random.sample((crash, check), 2)
+        # The last order is refused, and then nothing else of the plan is tested.
+        lines = self.choice(((check, crash), (crash, f"at 0ms {check}")))
+        lines = (crash, check) if self.chance(10) else lines
         return [braces(f"over {self.ticks(5)}", *lines), self.ready(node)]
 
     def crashed_mock(self, place):
@@ -564,4 +566,7 @@ class Draft:
         return braces("after scenario", *steps)
 
     def lonely_together(self, place):
-        return [braces("together", braces("repeat 2 times", *self.change(place)))]
+        lines = self.change(place)
+        return [
+            braces("together", *([braces("repeat 2 times", *lines)] if self.chance(10) else lines))
+        ]

@@ -228,7 +228,7 @@ def test_the_formatter_keeps_the_mark_last(starter: Path, planc: Planc) -> None:
     [
         "expect one == 2 BUG",
         "eventually within 1s one == 2 BUG",
-        "always not one == 2 BUG",
+        "always not one == 2 BUG; wait 1s",
         "over 2s { never one == 2 BUG }",
         "over 2s { at 1s stays for 100ms one == 2 BUG }",
         "repeat 2 times { expect one == 2 BUG }",

@@ -36,8 +36,8 @@ BODIES = {
         "expect nodes(store).running",
         "let up = store.status.healthy; expect n1.running and not up",
     ],
+    "error PLC0330": ["expect r", "holds(r)"],
     "warning PLC0330": [
-        "expect r",
         "let healthy = r.json.healthy; expect healthy",
         "holds(r.json.healthy)",
         f"expect {READ} has value",
@@ -47,19 +47,18 @@ BODIES = {
         "let limit = 2s; expect limit > n1.status.lag",
         "expect r.json.end - r.json.start in 1s..2s",
     ],
-    "warning PLC0332": [
+    "error PLC0332": [
         "expect not (count(r.json) < 0)",
         "expect leaders(store) != none",
     ],
     "error PLC0241": ['expect not (n1.role in ["laeder"])', 'expect "laeder" != n1.role'],
-    "warning PLC0595": [
+    "warning PLC0595": ["abort when n1.killed", "repeat 2 times { }", "together { heal }"],
+    "error PLC0595": [
         "always n1.running",
         "never n1.killed; expect n2.running",
-        "abort when n1.killed",
         "watch()",
         "for n in nodes(store) { when n.running { watch() } }",
         f"together {{ repeat 2 times {{ {READ} }} }}",
-        "repeat 2 times { }",
         "stays for 1s r.code == 200",
         "let term = n1.status.term; always term == 1; wait 1s",
     ],
@@ -77,6 +76,7 @@ BODIES = {
         "expect r.json.healthy == true and not r.json.error and n1.status.healthy",
         "expect nodes(store).status.term == [1, 1, 1] and leader(store) != none",
         "watch(); crash n1",
+        "repeat 2 times {; wait 1s; watch(); }",
         "abort when n1.killed; expect n2.running",
         "over 1s { watch() }",
         "together {; watch(); wait 1s; }",

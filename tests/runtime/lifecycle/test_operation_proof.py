@@ -134,9 +134,9 @@ def test_a_set_up_call_stays_out_of_the_default_mix(project: Project) -> None:
     [
         "expect sorted(rows) == []",
         "let ordered = sorted(rows); expect ordered == []",
-        "eventually within 5s max(rows) == 1",
-        "always sum(rows) == 0; wait 1s",
-        "over 1s { always sum(rows) == 0 }",
+        "eventually within 5s max(rows) == 1 and ready(store)",
+        "always sum(rows) == 0 and ready(store); wait 1s",
+        "over 1s { always sum(rows) == 0 and ready(store) }",
     ],
 )
 def test_sorting_records_is_an_error_of_the_plan(project: Project, line: str) -> None:

@@ -128,7 +128,7 @@ def test_every_trial_of_a_hunt_has_the_upgrades_and_all_clusters(project: Projec
         OLD + NEW + TRIO + "\ncluster back { nodes 1 of old as new }\n"
         "workload load on web { client dns; rate 5/s }",
         "run load for 9s { at 1s upgrade web.n1 to new; at 4s roll back web.n1; "
-        "at 6s crash back for 1s }; always count(nodes(web)) == 3",
+        "at 6s crash back for 1s }; always count(nodes(web)) == 3; wait 1s",
     )
     found = PlancProject.find()
     [base] = load_base_scenarios(found, ["plans/small.plan"])

@@ -75,9 +75,9 @@ STOPPED = {
     ),
     "a substituted choice": ("restart victim; restart victim", "victim", "any 1 of store"),
     "a value that no longer changes": (
-        f"stays for 1s {COUNT} > 0",
+        f"stays for 1s {COUNT} > 0 and n2.running",
         "",
-        f"let c = {COUNT}; stays for 1s c > 0",
+        f"let c = {COUNT}; stays for 1s c > 0 and n2.running",
     ),
     "a value that is taken later": (
         f"let c = {COUNT}; restart n1; expect n2.status.count == c",

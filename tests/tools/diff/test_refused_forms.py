@@ -54,6 +54,19 @@ UPGRADES = {
         (DEPOSE.format("node", "node"), "over 3s { depose(leader(store)) }"),
         (DEPOSE.format("members", "leader(members)"), "over 3s { depose(store) }"),
     ],
+    "line below a timed line": [
+        ("", 'over 3s {\nat 1s crash n1 for 1s\ncall kv.read("a")\n}'),
+        ("", 'over 3s {\nat 1s crash n1 for 1s\n}\ncall kv.read("a")'),
+    ],
+    "last invariant": [("", "never n1.killed"), ("", "never n1.killed\nwait 1s")],
+    "dead node": [
+        ("", "crash n1\nexpect same(nodes(store).status.term)"),
+        ("", "crash n1\nexpect same(running(store).status.term)"),
+    ],
+    "impossible value": [
+        ("", "expect leaders(store) != none"),
+        ("", "expect count(leaders(store)) > 0"),
+    ],
     "unknown role": [
         ("", 'expect n1.role in ["leader", "chief"]'),
         ("", 'expect n1.role in ["leader"]'),

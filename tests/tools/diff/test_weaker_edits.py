@@ -42,7 +42,7 @@ scenario "load" {
     at 10s down(4s)
     at 11s isolate n3 for good
     at 12s flip 9 bits in "*" of n1
-    pick one {
+    at 0s pick one {
       weight 3 pause n1 for 1s
       weight 1
     }
@@ -201,7 +201,8 @@ SHOP_EDITS = [
     (" with 2 down", ""),
 ]
 MOVED = PLAN.replace("  always count(leaders(store)) <= 1\n", "").replace(
-    "  expect availability", "  always count(leaders(store)) <= 1\n  expect availability"
+    "  expect availability",
+    "  always count(leaders(store)) <= 1\n  wait 1s\n  expect availability",
 )
 
 

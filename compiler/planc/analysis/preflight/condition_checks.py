@@ -12,9 +12,9 @@ from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.preflight import condition_rules as rules
 from planc.analysis.preflight.condition_rules import Problem
 from planc.analysis.preflight.value_kinds import RESPONSE_FIELDS, Kind, KindInference, common_kind
-from planc.diagnostics import Severity
 
 _Names = MutableMapping[str, Kind]
+_TYPE_ERRORS = ("not-comparable", "not-a-condition")
 _MAX_USES = 1000
 """The number of argument lists with which `steps` are checked, which nested ones multiply."""
 
@@ -35,16 +35,16 @@ class ConditionChecks:
             )
 
     def of_use(self, use: m.FaultUse, arguments: tuple[Kind, ...]) -> Iterator[Problem]:
-        """Yield the warnings that some arguments cause in `steps`.
+        """Yield the problems that some arguments cause in `steps`.
 
-        Errors are left to the run, because a `when` may keep an argument from that line.
+        Type errors are left to the run, because a `when` may keep an argument from that line.
         """
         if len(self._of_steps) > _MAX_USES or set(arguments) <= {Kind.UNKNOWN}:
             return
         own = self._with_arguments(use, ())
         caused = (each for each in self._with_arguments(use, arguments) if each not in own)
-        warnings = {each.name: each for each in caused if each.severity is Severity.WARNING}
-        for each in warnings.values():
+        reported = {each.name: each for each in caused if each.name not in _TYPE_ERRORS}
+        for each in reported.values():
             message = f"{each.message} (at {each.span.path}:{each.span.line})"
             yield replace(each, span=use.span, message=message)
 

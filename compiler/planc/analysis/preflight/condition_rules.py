@@ -1,6 +1,7 @@
 """Rules for one comparison or condition whose result would not depend on the system.
 
-What is invalid in every run is an error. What has a meaning that a plan may intend is a warning.
+What is invalid in every run, or cannot depend on the system, is an error. What has a meaning that
+a plan may intend is a warning.
 """
 
 from __future__ import annotations
@@ -38,7 +39,7 @@ class Problem:
     span: Span
     message: str
     help: str
-    severity: Severity = Severity.WARNING
+    severity: Severity = Severity.ERROR
 
 
 def comparison_problems(operator: m.Operator, kind_of: KindOf) -> Iterator[Problem]:
@@ -68,7 +69,7 @@ def unlike_kinds(span: Span, left: Kind, right: Kind) -> Iterator[Problem]:
         help = _PER_NODE_HELP if Kind.PER_NODE in kinds else "convert one side, as with `int(x)`"
     else:
         return
-    yield Problem("not-comparable", span, message, help, Severity.ERROR)
+    yield Problem("not-comparable", span, message, help)
 
 
 def _futile_search(span: Span, part: Kind, whole: Kind) -> Iterator[Problem]:
@@ -83,7 +84,7 @@ def _futile_search(span: Span, part: Kind, whole: Kind) -> Iterator[Problem]:
     else:
         return
     message = f"{part.value} is never in {whole.value}"
-    yield Problem("not-comparable", span, message, help, Severity.ERROR)
+    yield Problem("not-comparable", span, message, help)
 
 
 def _doubtful_operand(
@@ -98,6 +99,7 @@ def _doubtful_operand(
             f"{kind.value} has no unit, but it is compared with a quantity",
             "multiply it by its unit, as in `took * 1ms > 2s` or `share * 1% >= 99%`; "
             "otherwise `2s` stands for 2, and `99%` for 0.99",
+            Severity.WARNING,
         )
     if not constant_folding.known(other):
         return
@@ -125,7 +127,7 @@ def truth_problems(condition: m.Expression, kind: Kind, *, is_negated: bool) -> 
     if kind in (Kind.LIST, Kind.PER_NODE, Kind.RANGE):
         message = f"a condition must be true or false, but this is {kind.value}"
         help = "write `all(...)` or `any(...)` around it, or compare its `count(...)`"
-        yield Problem("not-a-condition", span, message, help, Severity.ERROR)
+        yield Problem("not-a-condition", span, message, help)
     elif kind in (Kind.RESPONSE, Kind.OUTCOME):
         message = f"{kind.value} counts as true even if the call has failed"
         help = "compare a field with the value that you expect, as in `reply.code == 200`"
@@ -133,7 +135,7 @@ def truth_problems(condition: m.Expression, kind: Kind, *, is_negated: bool) -> 
     elif kind is Kind.RESPONSE_VALUE and not is_negated:
         message = 'this may have any type, and even the string "false" counts as true'
         help = "add `== true`, or `!= none` if the value only has to be there"
-        yield Problem("untyped-condition", span, message, help)
+        yield Problem("untyped-condition", span, message, help, Severity.WARNING)
 
 
 def unchanging_condition(condition: m.Condition, kind_of: KindOf) -> Iterator[Problem]:

@@ -1,13 +1,14 @@
-"""Warnings about conditions that pass without the status of a node that the plan has taken down.
+"""Diagnostics for conditions that need the status of a node that the plan has taken down.
 
-`same(nodes(store).status.term)` compares the running nodes. That may be what its author wants, so
-a run accepts it, but the text claims more.
+`max(nodes(store).status.term)` covers only the running nodes, but its text claims more. A check is
+refused if the node is down in every run. Where that depends on the run, it gets a warning.
 """
 
 from __future__ import annotations
 
 from collections import ChainMap
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from math import inf
 
 from planc import model as m
@@ -35,6 +36,10 @@ class DownNodeChecker:
         """The evaluator that counts the work for all the tests of the scenario."""
         self._down: dict[Node, float] = {}
         """The nodes that may be down, each with the time on the timeline at which it returns."""
+        self._surely_down: list[Nodes] = []
+        """The targets of the faults that are active in every run that reaches the statement."""
+        self._is_certain = True
+        """False in branches and beside concurrent statements."""
         self._outlast: set[Node] = set()
         """The nodes that the end of the timeline does not bring back."""
         self._at: float | None = None
@@ -67,10 +72,14 @@ class DownNodeChecker:
                     given = (value(each, names) for each in statement.arguments)
                     self._block(declared.body, dict(zip(statement.parameters, given, strict=True)))
             case m.Run() | m.Over():
-                self._timeline(statement, names)
+                with self._uncertain():
+                    self._timeline(statement, names)
             case m.At():
                 self._at = self._time_of(statement, names)
                 self._block(statement.body, names)
+            case m.For(together=True) | m.RepeatTimes(together=True) if self._is_certain:
+                with self._uncertain():
+                    self._statement(statement, names)
             case m.For():
                 self._check_reads(statement.values, names)
                 nodes = as_nodes(value(statement.values, names))
@@ -90,17 +99,27 @@ class DownNodeChecker:
             case m.RepeatUntil():
                 self._check_reads(statement.condition, names)
                 self._block(statement.body, names)
-            case m.RepeatTimes() | m.RepeatEvery() | m.Together():
+            case m.RepeatTimes() | m.RepeatEvery():
                 self._block(statement.body, names)
+            case m.Together():
+                with self._uncertain():
+                    self._block(statement.body, names)
             case _:
                 self._check_reads(statement, names)
+
+    @contextmanager
+    def _uncertain(self) -> Iterator[None]:
+        before, self._is_certain = self._is_certain, False
+        yield
+        self._is_certain = before
 
     def _branches(self, bodies: Sequence[Sequence[m.Statement]], names: Names) -> None:
         """A node that one branch brings back counts as running: the condition may test for it."""
         before, taken_down, brought_back = self._down, dict[Node, float](), set[Node]()
         for body in bodies:
             self._down = dict(before)
-            self._block(body, names)
+            with self._uncertain():
+                self._block(body, names)
             taken_down |= self._down
             brought_back |= before.keys() - self._down.keys()
         self._down = {node: end for node, end in taken_down.items() if node not in brought_back}
@@ -120,21 +139,32 @@ class DownNodeChecker:
     # --- faults ---------------------------------------------------------------------------------
 
     def _fault(self, fault: m.FaultInjection, names: Names) -> None:
+        # A further fault on a node, such as an upgrade, may start it.
+        nodes = self._nodes(fault.targets, names)
+        self._doubt(nodes.members if nodes else self._down)
         if fault.name in HEALING_FAULTS | SELF_HEALING:
             self._bring_back(fault.targets, names)
-        elif fault.name in DOWN_KINDS | FREEZING and (nodes := self._nodes(fault.targets, names)):
+        elif fault.name in DOWN_KINDS | FREEZING and nodes:
             is_for_good = _function(fault.duration) == "for_good"
             self._outlast.update(nodes.members if is_for_good else ())
             if fault.duration is None or is_for_good:
                 self._down |= dict.fromkeys(nodes.members, inf)
+                if self._is_certain and fault.trigger is None:
+                    self._surely_down.append(nodes)
             elif self._at is not None:
                 end = self._at + (number(self._evaluator.value(fault.duration, names)) or 0.0)
                 self._down = dict.fromkeys(nodes.members, end) | self._still_down()
 
     def _bring_back(self, targets: Sequence[m.Expression], names: Names) -> None:
         nodes = self._nodes(targets, names) if targets else None
-        for node in nodes.members if nodes else list(self._down):
+        returning = nodes.members if nodes else list(self._down)
+        self._doubt(returning)
+        for node in returning:
             self._down.pop(node, None)
+
+    def _doubt(self, nodes: Iterable[Node]) -> None:
+        doubted = set(nodes)
+        self._surely_down = [e for e in self._surely_down if doubted.isdisjoint(e.members)]
 
     def _nodes(self, targets: Sequence[m.Expression], names: Names) -> Nodes | None:
         return as_nodes(tuple(self._evaluator.value(each, names) for each in targets))
@@ -147,9 +177,21 @@ class DownNodeChecker:
     def _check_reads(self, part: m.Part | None, names: Names) -> None:
         """A run itself rejects `all`, `any` and the status of one node, if a node is down."""
         for read, nodes in self._reads_of_down_nodes(part, names):
-            if not nodes.single and not _is_quantified(read, part):
+            if nodes.single or _is_quantified(read, part):
+                continue
+            if self._surely_lacks(nodes) and _claims_each_node(part):
+                message = "a node is down here, so this check cannot cover each node that it names"
+                self._findings.refuse("down-node-left-out", read.span, message, _HELP)
+            else:
                 message = "a node may be down here, and this list then leaves it out"
                 self._findings.warn("down-node-left-out", read.span, message, _HELP)
+
+    def _surely_lacks(self, read: Nodes) -> bool:
+        """Of a target such as `leader(store)`, each possible node must be among those read."""
+        return self._is_certain and any(
+            (any if target.exact else all)(node in read.members for node in target.members)
+            for target in self._surely_down
+        )
 
     def _end_invariants(self, first: int) -> None:
         for condition, names in self._invariants[first:]:
@@ -194,6 +236,11 @@ def _is_quantified(read: m.Part, whole: m.Part | None) -> bool:
                 if items is read:
                     return True
     return False
+
+
+def _claims_each_node(part: m.Part | None) -> bool:
+    is_check = isinstance(part, m.Expect | m.Eventually | m.Stays | m.WaitUntil)
+    return is_check and not any(map(_allows_absence, m.walk(part)))
 
 
 def _allows_absence(part: m.Part) -> bool:

@@ -59,6 +59,9 @@ class Findings:
             severity = Severity.ERROR if self.strict else Severity.WARNING
             self._report("may-not-run", span, message, help, severity)
 
+    def refuse(self, name: str, span: Span, message: str, help: str) -> None:
+        self._report(name, span, message, help, Severity.ERROR)
+
     def warn(self, name: str, span: Span, message: str, help: str) -> None:
         self._report(name, span, message, help, Severity.WARNING)
 

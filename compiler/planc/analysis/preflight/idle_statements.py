@@ -1,4 +1,4 @@
-"""Warnings for statements that cannot do what they say in the place where they stand."""
+"""Diagnostics for statements that cannot do what they say in the place where they stand."""
 
 from __future__ import annotations
 
@@ -58,7 +58,9 @@ class FinalWatchers:
             place = "" if span == watcher.span else f" at {watcher.span.path}:{watcher.span.line}"
             message = f"`{keyword}`{place} watches from its line on, but nothing happens after it"
             help = "move it before the steps that it should watch, or use `expect` or `stays for`"
-            _warn(self._problems, span, message, help)
+            # An invariant that watches nothing would pass a broken system.
+            severity = Severity.WARNING if isinstance(watcher, m.Abort) else Severity.ERROR
+            self._problems.report("idle-statement", span, message, help=help, severity=severity)
 
     def _final(self, body: Sequence[m.Statement]) -> list[tuple[_Watcher, Span]]:
         """Return the watchers after the last step of a block, each with its line in that block."""
@@ -78,7 +80,9 @@ class FinalWatchers:
             return [(statement, statement.span)]
         if isinstance(statement, m.FaultUse):
             return [(each, statement.span) for each, _ in self._final_in_steps(statement.key)]
-        if isinstance(statement, m.Together) and self._takes_time(statement):
+        # The other lines of `together`, or the next round of a `repeat`, are watched.
+        has_more = isinstance(statement, m.Together | m.RepeatTimes | m.RepeatUntil)
+        if has_more and self._takes_time(statement):
             return []
         bodies = _bodies(statement) if isinstance(statement, _Block) else ()
         return [each for body in bodies for each in self._final(body)]

@@ -1,9 +1,9 @@
-"""The warning for a `together` around one loop, and its fix, which starts the rounds at once."""
+"""The error for a `together` around one loop, and its fix, which starts the rounds at once."""
 
 from __future__ import annotations
 
 from planc.analysis.diagnostic_sink import DiagnosticSink
-from planc.diagnostics import Edit, Severity
+from planc.diagnostics import Edit
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 
@@ -39,5 +39,4 @@ def _report(
         _MESSAGE,
         help=f"start the rounds at once: {' '.join(head.split())} {{ ... }}",
         fix=(Edit(block.span, fixed),),
-        severity=Severity.WARNING,
     )

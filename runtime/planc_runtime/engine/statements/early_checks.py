@@ -1,7 +1,7 @@
 """Detection of the checks in a `run` or an `over` that end before a fault above them begins.
 
-A statement without `at` starts with its block. An `eventually` below `at 1s crash n1` therefore
-holds at 0 s if it held before the crash, and says nothing about the crash.
+A statement without `at` starts with its block. The compiler refuses one below an `at`, but only a
+run shows when a fault begins that follows a wait or a trigger. An ejected module has no compiler.
 """
 
 from __future__ import annotations

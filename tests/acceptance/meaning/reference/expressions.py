@@ -12,7 +12,7 @@ from fractions import Fraction
 from planc.syntax import nodes as n
 
 from .ideal_system import Down, Node, Undecided, leader, running
-from .truth import Incomplete, Invalid, Range, compare, is_true, quantify
+from .truth import Incomplete, Invalid, Range, are_same, compare, is_true, quantify
 
 UNITS = {"ms": 1, "s": 1000, "%": Fraction(1, 100), "/s": 1}
 ARITHMETIC = {"+": operator.add, "-": operator.sub, "*": operator.mul}
@@ -26,7 +26,7 @@ FUNCTIONS = {
     "nodes": list,
     "ready": lambda node: node.running,
     "running": running,
-    "same": lambda items: len(set(items)) == 1,
+    "same": are_same,
     "sorted": sorted,
     "sum": sum,
     "unique_number": itertools.count(1).__next__,

@@ -8,7 +8,7 @@ from .expressions import decide, variables
 from .ideal_system import Undecided, Unspecified
 from .truth import Invalid, Partial
 
-OF_RUNNING_NODES = variables({"all()": all, "any()": any})
+OF_RUNNING_NODES = variables({"all()": all, "any()": any, "same()": lambda e: len(set(e)) == 1})
 
 
 class Invariant:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import pairwise
+
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 
@@ -22,6 +24,47 @@ def refused_lines(file):
     return {each.span.line for each in (*early, *hidden, *_changing_arguments(file))}
 
 
+def misplaced_lines(file):
+    """Return the lines that cannot do what they say in the place where they stand."""
+    return {each.span.line for each in _misplaced(file)}
+
+
+def _misplaced(file):
+    for statement in walk(file.declarations):
+        match statement:
+            case n.Run(body=body) | n.Over(body=body):
+                yield from _starting_first(body or ())
+            case n.Together(body=[n.For(together=False) | n.RepeatTimes(together=False)]):
+                yield statement
+            case n.Scenario(body=[*_, n.Always() | n.Never() as last]):
+                yield last
+            case n.Stays(condition=n.Binary(left=n.Name(), right=n.Number())):
+                yield statement
+
+
+def _starting_first(timeline):
+    is_below_at = is_below_eventually = False
+    for line in timeline:
+        is_step = isinstance(line, n.Expect | n.Eventually | n.Stays | n.CallStatement | n.Fault)
+        if (is_step and is_below_at) or (is_below_eventually and isinstance(line, n.Eventually)):
+            yield line
+        is_below_at |= isinstance(line, n.At) and getattr(line.when, "value", None) != 0
+        is_below_eventually |= isinstance(line, n.Eventually)
+
+
+def lines_without_a_node(file):
+    """Return the checks that apply a function to each status, directly after a lasting outage."""
+    lines = set()
+    for block in walk(file.declarations):
+        body = getattr(block, "body", None)
+        for fault, check in pairwise(body if isinstance(body, tuple) else ()):
+            is_outage = isinstance(fault, n.Fault) and fault.kind in ("crash", "stop")
+            names = names_in(check) if is_outage and fault.duration is None else set()
+            if names & {"same", "sum", "min", "max", "sorted"} and "running" not in names:
+                lines.add(check.span.line)
+    return lines
+
+
 def _changing_arguments(file):
     blocks = {e.name.id: e for e in file.declarations if isinstance(e, n.FaultDeclaration)}
     for use in walk(file.declarations):
@@ -37,19 +80,7 @@ def _changing_arguments(file):
 
 
 def reported_lines(file):
-    reported = list(_reported(file))
-    clusters = {each.name.id for each in file.declarations if isinstance(each, n.Cluster)}
-    if clusters - named_clusters(file):
-        reported += _scenarios(file)  # Its workers do not start.
-    return {each.span.line for each in reported}
-
-
-def named_clusters(file):
-    return names_in(_scenarios(file))
-
-
-def _scenarios(file):
-    return tuple(each for each in file.declarations if isinstance(each, n.Scenario))
+    return {each.span.line for each in _reported(file)}
 
 
 def names_in(part):
@@ -91,5 +122,3 @@ def _reported(file):
                 yield statement
             case n.Scenario(loops=[n.ForEach(values=n.ListLiteral(items=[]))]):
                 yield statement
-            case n.Scenario(body=[*_, n.Always() | n.Never() as last]):
-                yield last

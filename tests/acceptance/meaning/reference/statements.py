@@ -18,7 +18,6 @@ from .ideal_system import TICK, Mock, Node, Undecided, Unspecified, clusters
 from .invariants import Invariant
 from .loads import Fault, Loads, Run
 from .measures import Measures, claims_bad_service
-from .reports import named_clusters
 from .truth import Invalid, Partial, is_true
 
 ENDLESS = 50
@@ -34,8 +33,6 @@ class Timeline:
     start: int
     tasks: list = field(default_factory=list)
     faults: list[Fault] = field(default_factory=list)
-    faults_above: dict[int, list[int]] = field(default_factory=dict)
-    """For each check directly in the block, the times of the faults that are written above it."""
 
 
 def advance(tasks):
@@ -74,7 +71,7 @@ class Interpreter:
         self.loads = Loads([*libraries, *file.declarations], self.file_names, lambda: self.now)
         self.flows, self.history = Flows(self.loads, self.file_names), History(self.loads)
         self.measures, self.expects_bad_service = Measures(self.loads), False
-        self.results, self.invalid_lines, self.premature_lines = set(), set(), set()
+        self.results, self.invalid_lines = set(), set()
         self.part, self.parts, self.part_of = None, {}, {}
         self.clean_up = []
 
@@ -88,8 +85,7 @@ class Interpreter:
                     self.file_names[name.id] = FileName(value, self.file_names)
                 case n.Cluster(name=name):
                     self.file_names[name.id] = Variable([])
-                    if name.id in named_clusters(self.file):
-                        self.file_names["web"].value.request("pay")  # Its worker starts.
+                    self.file_names["web"].value.request("pay")  # Its worker starts.
                 case n.Mock(name=name):
                     self.file_names[name.id] = Variable(Node(name.id, Mock()))
                 case n.Scenario():
@@ -216,10 +212,6 @@ class Interpreter:
                 raise NotImplementedError(statement)
 
     def record(self, statement, result, part):
-        above = self.timeline.faults_above.get(id(statement), ()) if self.timeline else ()
-        if result == "passed" and above and self.now < min(above):
-            result = "inconclusive"
-            self.premature_lines.add(statement.span.line)
         self.results.add((statement.span.line, result))
         if part is not None:
             part.add(result)
@@ -276,17 +268,11 @@ class Interpreter:
     def run_timeline(self, block, names):
         end = self.now + evaluate(block.duration, names)
         self.timeline, outer_invariants = Timeline(self.now), len(self.invariants)
-        for position, statement in enumerate(block.body):
+        for statement in block.body:
             if isinstance(statement, n.Let):
                 yield from self.line(statement, names)
                 continue
             self.timeline.tasks.append(self.line(statement, dict(names)))
-            if isinstance(statement, n.Expect | n.Eventually | n.Stays):
-                self.timeline.faults_above[id(statement)] = [
-                    self.now + evaluate(each.when, names)
-                    for each in block.body[:position]
-                    if isinstance(each, n.At) and isinstance(each.body[0], n.Fault)
-                ]
         requests = self.start_loads(block, end, names) if isinstance(block, n.Run) else []
         while self.now < end:
             advance(self.timeline.tasks)

@@ -52,6 +52,12 @@ def quantify(items, decisive):
     return not decisive
 
 
+def are_same(items):
+    if len(set(items)) == 1 and isinstance(items, Incomplete):
+        raise Down
+    return len(set(items)) == 1
+
+
 def compare(symbol, left, right):
     match symbol:
         case "==":

@@ -125,10 +125,10 @@ def test_a_statement_that_needs_rounds_in_order_is_refused(project, line):
         ),
     ],
 )
-def test_the_fix_of_the_warning_starts_the_rounds_at_once(project, written, fixed):
-    [warning] = diagnostics(project, plan(written))
+def test_the_fix_of_the_error_starts_the_rounds_at_once(project, written, fixed):
+    [error] = diagnostics(project, plan(written))
 
-    assert apply(plan(written), warning.fix) == plan(fixed)
+    assert apply(plan(written), error.fix) == plan(fixed)
     assert diagnostics(project, plan(fixed)) == []
 
 

@@ -25,6 +25,7 @@ from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.printer import SyntaxPrinter, comment, literal
+from planc.syntax.traversal import walk
 from planc.syntax.variables import definitions
 from planc.tools.format import format_source
 from planc.vocabulary.incident_steps import REJOIN
@@ -154,6 +155,7 @@ class _PlanPrinter:
                 body += self._earlier_rounds(steps[[e is step for e in steps].index(True) + 1 :])
             body += [f"repeat {_ITERATIONS} times {{"] if step is loop_start else []
             body += self._step(step)
+        body += ["wait 1s"] if _ends_with_invariant(steps) else []
         body += ["}"] if loop_start else []
         body += ["heal"] if is_in_rounds(trial) else []
         body += map(text, clean_up)
@@ -197,8 +199,8 @@ class _PlanPrinter:
 
     def _load_during(self, load: Load, at: int, steps: Sequence[str]) -> Iterator[str]:
         [line] = self._load(replace(load, invariants=()), None, ())
-        yield from (f"{line} {{", f"at {self._time(at)} {{", *steps, "}")
-        yield from (*map(self._syntax.text, load.invariants), "}")
+        yield from (f"{line} {{", *map(self._syntax.text, load.invariants))
+        yield from (f"at {self._time(at)} {{", *steps, "}", "}")
 
     def _step(self, step: Step) -> Iterator[str]:
         if isinstance(step, n.Run) and {e.id for e in step.workloads} <= self._trial.base.suites:
@@ -222,7 +224,10 @@ class _PlanPrinter:
     def _load(self, load: Load, milliseconds: float | None, schedule: Schedule) -> Iterator[str]:
         text = self._syntax.text
         line = "run " + ", ".join(map(text, load.workloads))
-        body = [*self._timeline(schedule), *map(text, load.invariants)]
+        timeline, watches = [*self._timeline(schedule)], [*map(text, load.invariants)]
+        # A `let` is taken at the start, so it must not follow a timed line.
+        has_variable = any(isinstance(each, n.Let) for each in walk(tuple(load.invariants)))
+        body = [*watches, *timeline] if has_variable else [*timeline, *watches]
         may_be_open = milliseconds and load.workloads and not self._trial.base.suites
         if may_be_open and any(each.is_team_action for each in schedule):
             # An action takes an unknown time, so the duration is only a minimum.
@@ -261,6 +266,13 @@ class _PlanPrinter:
 
     def _time(self, milliseconds: int) -> str:
         return self._syntax.text(duration(milliseconds))
+
+
+def _ends_with_invariant(steps: Sequence[Step]) -> bool:
+    """Return whether an invariant is left with nothing to watch, without the scenario's faults."""
+    timed = (Load, n.Run, n.Wait, n.WaitUntil, n.Eventually, n.CallStatement)
+    last = takewhile(lambda step: not isinstance(step, timed), reversed(steps))
+    return any(isinstance(part, n.Always | n.Never) for step in last for part in walk(step))
 
 
 def _joined(statement: str) -> str:

@@ -193,13 +193,20 @@ def _removals(node: n.Node, removed: Collection[object], calm_seconds: int) -> I
     """Yield the edits that remove statements from a block, and leave each inner block valid."""
     for children in (each for each in fields(node).values() if type(each) is tuple):
         statements = [each for each in children if isinstance(each, n.Node)]
-        is_emptied = all(_is_gone(each, removed) for each in statements)
+        gone = [each for each in statements if _is_gone(each, removed)]
+        # A `together` around one loop is an error.
+        is_too_short = len(statements) - len(gone) < (2 if _is_together_of_loop(node) else 1)
         for each in statements:
             if not _is_gone(each, removed):
                 yield from _removals(each, removed, calm_seconds)
                 continue
-            filler = _filler(node, calm_seconds) if is_emptied and each is statements[0] else ""
+            filler = _filler(node, calm_seconds) if is_too_short and each is gone[0] else ""
             yield each.span.start, each.span.end, filler
+
+
+def _is_together_of_loop(node: n.Node) -> bool:
+    body = node.body if isinstance(node, n.Together) else ()
+    return any(isinstance(each, n.For | n.RepeatTimes) for each in body)
 
 
 def _is_gone(node: n.Node, removed: Collection[object]) -> bool:

@@ -321,6 +321,18 @@ async def test_statements(s: planc.Scenario) -> None:
     # > run registers, closed for 30s at 50/s {
     # facts: workload=closed, workload=registers
     async with s.run(registers, closed, seconds=30.0, rate=50.0) as run:
+        # > together {
+        run.do(
+            planc.together(
+                # > crash n1 for 1s
+                # facts: fault=crash
+                planc.crash(planc.node(store, "n1"), seconds=1.0),
+                # > repeat 2 times { skew n2 by -5s for 1s }
+                # facts: fault=skew
+                planc.repeat(2, planc.skew(planc.node(store, "n2"), -5.0, seconds=1.0)),
+            ),
+        )
+
         # > at 5s crash leader(store) for 5s
         # facts: fault=crash
         run.at(5.0, planc.crash(planc.leader(store), seconds=5.0))
@@ -395,18 +407,6 @@ async def test_statements(s: planc.Scenario) -> None:
         # > repeat every 5s { restart each of store every 2s }
         # facts: fault=restart
         run.do(planc.repeat_every(5.0, planc.restart(planc.each(store), every=2.0)))
-
-        # > together {
-        run.do(
-            planc.together(
-                # > crash n1 for 1s
-                # facts: fault=crash
-                planc.crash(planc.node(store, "n1"), seconds=1.0),
-                # > repeat 2 times { skew n2 by -5s for 1s }
-                # facts: fault=skew
-                planc.repeat(2, planc.skew(planc.node(store, "n2"), -5.0, seconds=1.0)),
-            ),
-        )
 
     # > run registers
     # facts: workload=registers
