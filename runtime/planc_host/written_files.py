@@ -141,13 +141,18 @@ def _with_parents(name: str) -> list[str]:
 def _was_written_without_record(
     folder: Path, output: Output, recorded: set[tuple[str, str]]
 ) -> bool:
+    """Return whether a signed file is neither recorded nor a copy of a recorded one.
+
+    The other signed files prove nothing, because two runs can write the same manifest.
+    """
     signed = [
         path.relative_to(folder).as_posix()
         for pattern, texts in output.signatures.items()
         for path in folder.glob(pattern)
         if path.is_file() and all(map(_head(path).__contains__, texts))
     ]
-    return bool(signed) and recorded.isdisjoint(_fingerprints(folder, signed))
+    known = {fingerprint for _, fingerprint in recorded}
+    return any(fingerprint not in known for _, fingerprint in _fingerprints(folder, signed))
 
 
 def _fingerprints(folder: Path, names: Iterable[str]) -> Iterator[tuple[str, str]]:

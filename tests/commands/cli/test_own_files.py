@@ -129,6 +129,15 @@ def test_a_copied_report_is_still_planc_s_with_or_without_its_hidden_files(proje
         claim_for_run(Path("reports"), outputs_of_run(["small"]))
 
 
+def test_the_report_of_another_host_may_be_unpacked_over_one_s_own(project, planc):
+    assert planc("run", "--seed", "1").status == 0
+    assert planc("run", "--seed", "2", "-k", "moment", "--reports", "artifact").status == 0
+    shutil.copy("reports/run.json", "artifact")
+    shutil.copytree("artifact", "reports", ignore=shutil.ignore_patterns(".*"), dirs_exist_ok=True)
+
+    assert planc("run").status == 0
+
+
 def test_what_a_killed_run_has_left_is_replaced(project, planc):
     claim_for_run(Path("reports"), outputs_of_run(["small"]))
     left = put(f"{SCENARIO}/events.jsonl")
