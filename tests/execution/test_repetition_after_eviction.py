@@ -11,6 +11,7 @@ from planc_runtime.engine.options import Options, Test
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.pytest_plugin.shared_host import _GuardedRun
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.scenario_facts import Facts
 
 
 class WritesOnce(_GuardedRun):
@@ -18,7 +19,7 @@ class WritesOnce(_GuardedRun):
 
     def __init__(self, node, file, reports, shared):
         plan = api.plan(node, source=f"plans/{node}.plan")
-        declaration = ScenarioDeclaration(plan, node, None, stated_facts=api.facts())
+        declaration = ScenarioDeclaration(plan, node, None, stated_facts=Facts())
         super().__init__(declaration, {}, Options("local", reports=reports), Test(node), shared)
         self.node, self.files = node, [file]
 

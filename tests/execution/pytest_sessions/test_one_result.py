@@ -12,6 +12,8 @@ from tests.commands.cli.test_run import gone
 from tests.execution.pytest_sessions.pytest_events import CONFTEST, JUNIT, VERDICTS
 from tests.execution.pytest_sessions.repository import Repository, junit_results, plan_text
 
+from planc_runtime.results.report_outputs import pages_of, replacing_outputs
+
 pytestmark = pytest.mark.process
 
 RUN, PYTEST = "planc run plans/up.plan", "pytest plans/up.plan"
@@ -108,8 +110,9 @@ def test_a_module_that_is_not_collected(
         "import pytest\ndef pytest_generate_tests(metafunc):\n"
         f"    if 'test_up' in metafunc.definition.nodeid: pytest.{action}('the reason')\n"
     )
-    files = {"conftest.py": hook, "plans/down.plan": plan_text(1), "reports/up/junit.xml": "old"}
-    repository.write(files)
+    repository.write({"conftest.py": hook, "plans/down.plan": plan_text(1)})
+    with replacing_outputs(repository.root / "reports", [pages_of("up")]):
+        repository.write({"reports/up/junit.xml": "the verdict of an earlier run"})
 
     done = repository.start("planc", "run", *options.split())
 

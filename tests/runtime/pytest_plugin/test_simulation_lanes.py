@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from planc.cli.main import main
+from support.running_scenarios import running_files
 
 pytestmark = [pytest.mark.process, pytest.mark.only_on("Linux")]
 
@@ -154,9 +155,9 @@ def test_an_interrupt_stops_the_awaited_scenario_and_discards_later_ones(tmp_pat
     endless = "[0 for _ in iter(int, 1) if False]"
     write_project(tmp_path, endless, endless)
     (tmp_path / "cpus.py").write_text(CPUS + SIGN_OF_WAITING)
-    signs = [tmp_path / "waits", *(folder(tmp_path, n) / "files/process" for n in range(2))]
+    waits, reports = tmp_path / "waits", tmp_path / "reports"
     with start(tmp_path, 3) as command:
-        while not all(each.exists() for each in signs):
+        while not (waits.exists() and len(running_files(reports, "files/process")) == 2):
             assert command.poll() is None
         command.send_signal(signal.SIGINT)
         command.communicate()

@@ -74,7 +74,9 @@ def test_whole_outputs(name, tmp_path, planc, monkeypatch):
     assert_golden(name, re.sub(r"(?m)^(time: +).*", r"\1...", out))
     if name == "passes":
         stored = json.loads(next(Path().glob("reports/*/*/test_a_calm*/summary.json")).read_text())
-        assert stored["remarks"] == ["no race was provoked, because of `stress off`"]
+        outage, stress = stored["remarks"]
+        assert outage.startswith("no request succeeded during `crash n1 for 500ms`")
+        assert stress == "no race was provoked, because of `stress off`"
 
 
 def failing_scenario():
