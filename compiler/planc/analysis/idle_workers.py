@@ -57,9 +57,8 @@ def check_unused_clusters(
         needs = {each.key for each in needed if isinstance(each, m.Cluster)} - {cluster.key}
         for scenario in plan.scenarios:
             if scenario.clusters and _is_missed(scenario, needs, has_ports=has_ports):
-                # A cluster that needs nothing may have nothing to do with this scenario.
-                severity = Severity.ERROR if needs else Severity.WARNING
-                report_idle_worker(problems, scenario, cluster, severity=severity)
+                # It may as well be a service that only another plan tests.
+                report_idle_worker(problems, scenario, cluster, severity=Severity.WARNING)
 
 
 def _is_missed(scenario: m.Scenario, needs: set[str], *, has_ports: bool) -> bool:

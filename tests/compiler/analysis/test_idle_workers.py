@@ -1,4 +1,4 @@
-"""The error for a cluster that may be a worker, and that planc does not start by itself."""
+"""The diagnostic for a cluster that may be a worker, and that planc does not start by itself."""
 
 import pytest
 
@@ -29,7 +29,7 @@ PROXY = f"mock proxy {{ else to queues on port http }}\n{OTHER}"
 
 
 @pytest.mark.parametrize(
-    ("parts", "is_refused"),
+    ("parts", "is_reported"),
     [
         ({}, False),
         ({"other": OTHER}, False),
@@ -43,9 +43,9 @@ PROXY = f"mock proxy {{ else to queues on port http }}\n{OTHER}"
         ({"ports": "ports http 80", "depends": ""}, False),
     ],
 )
-def test_the_error(found, parts, is_refused):
+def test_the_diagnostic(found, parts, is_reported):
     messages = [each.message for each in found(PLAN.format(**USUAL | parts))]
 
-    assert ["does not start `workers`" in each for each in messages] == [True] * is_refused, (
+    assert ["does not start `workers`" in each for each in messages] == [True] * is_reported, (
         messages
     )
