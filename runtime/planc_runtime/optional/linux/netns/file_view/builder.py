@@ -12,11 +12,13 @@ import json
 import os
 import socket
 import stat
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from itertools import accumulate, dropwhile
 from typing import NamedTuple, NoReturn
 
 from planc_runtime.optional.linux.netns import namespaces
 from planc_runtime.optional.linux.netns.file_view import overlay
+from planc_runtime.optional.linux.netns.file_view.layer_store import LayerStore
 from planc_runtime.optional.linux.netns.file_view.mount_table import MountTable, is_below
 
 _OF_KERNEL = ("/proc", "/sys", "/dev")
@@ -25,6 +27,8 @@ _DATA_FOLDERS = (
     "/tmp", "/var/tmp", "/var/lib", "/var/log", "/var/cache", "/var/www", "/usr/local/var",
 )  # fmt: skip
 """Folders of root in which users commonly have files."""
+_UNMAPPED = 65534
+"""The id that a user namespace shows for an owner that it lacks."""
 _MAX_COPY = 64 << 20
 _MAX_REPLY = 1 << 17
 
@@ -58,7 +62,7 @@ def create(store: str, real: str, project: str, *, redirects: bool = True) -> Fi
     with receiver:
         with sender:
             if not (child := os.fork()):
-                _build_and_send(lambda: _Builder(store, real, needed, redirects).build(), sender)
+                _build_and_send(lambda: _build(store, real, needed, redirects), sender)
         reply, descriptors, _, _ = socket.recv_fds(receiver, _MAX_REPLY, 4)
     os.waitpid(child, 0)
     if not descriptors:
@@ -79,19 +83,31 @@ def _build_and_send(build: Callable[[], FileView], to: socket.socket) -> NoRetur
         os._exit(0)
 
 
+def _build(store: str, real: str, needed: Sequence[str], redirects: bool) -> FileView:
+    """All layers are in memory if the store's file system is unfit, as NFS and overlayfs are."""
+    mounts = MountTable()
+    os.mkdir(store)
+    with contextlib.suppress(OSError):
+        return _Builder(store, real, needed, redirects, mounts).build()
+    namespaces.mount("tmpfs", store, kind="tmpfs")
+    return _Builder(store, real, needed, redirects, mounts).build()
+
+
 class _NotShown(OSError):
     """A folder without which the view is useless got no overlay."""
 
 
 class _Builder:
-    def __init__(self, store: str, real: str, needed: Sequence[str], redirects: bool) -> None:
+    def __init__(
+        self, store: str, real: str, needed: Sequence[str], redirects: bool, mounts: MountTable
+    ) -> None:
         self._store, self._real, self._needed = store, real, (real, *needed)
         self._root = f"{store}/root"
-        self._mounts = MountTable()
+        self._mounts = mounts
         self._layers: dict[str, str] = {}
-        self._count = 0
-        os.mkdir(store)
-        options = overlay.prepare_store(store)
+        self._layer_store = LayerStore(store)
+        options = self._layer_store.options
+        self._copies_any_owner = overlay.copies_any_owner(options)
         self._options = options if redirects else overlay.without_redirects(options)
 
     def build(self) -> FileView:
@@ -175,30 +191,52 @@ class _Builder:
     def _new_layer(self, path: str, *, is_overlay: bool = True) -> str:
         if not os.path.isdir(self._root + path):
             os.mkdir(self._root + path)
-        self._count += 1
-        changes = f"{self._store}/{self._count}/{overlay.CHANGES}"
-        os.makedirs(changes)
-        if self._mounts.kinds.get(path) != "autofs":
+        is_autofs = self._mounts.kinds.get(path) == "autofs"
+        ways = list(self._ways_to_users_files(path)) if is_overlay else []
+        stays_empty = is_autofs or not (ways or _is_writable(path))
+        layer = self._layer_store.new_layer(stays_empty=stays_empty)
+        changes = f"{self._store}/{layer}/{overlay.CHANGES}"
+        if not is_autofs:
             _imitate(changes, os.stat(path))
-        if is_overlay:
-            self._copy_folders(path, changes)
-        return str(self._count)
+        if not self._copies_any_owner:
+            for way in ways:
+                _copy_foreign_folders(path, way, changes)
+        return layer
 
-    def _copy_folders(self, path: str, changes: str) -> None:
-        """Create the folders that lead to a user's files.
-
-        overlayfs would copy them at the first write, but fails if a user namespace lacks the owner.
-        """
+    def _ways_to_users_files(self, path: str) -> Iterator[list[str]]:
+        """Yield the folders between a mount point and each usual place for data in that mount."""
         for wanted in (*self._needed, *_DATA_FOLDERS):
-            if not is_below(wanted, path) or os.path.realpath(wanted) != wanted:
-                continue
-            real, copy = path, changes
-            for name in os.path.relpath(wanted, path).split("/"):
-                real, copy = os.path.join(real, name), os.path.join(copy, name)
-                if real in self._mounts.kinds or not os.path.isdir(real):
-                    break
-                os.makedirs(copy, exist_ok=True)
-                _imitate(copy, os.stat(real))
+            if is_below(wanted, path) and _is_plain_folder(wanted):
+                names = os.path.relpath(wanted, path).split("/")
+                way = list(accumulate(names, os.path.join, initial=path))[1:]
+                if not any(each in self._mounts.kinds for each in way):
+                    yield way
+
+
+def _is_writable(folder: str) -> bool:
+    """Return whether this user can change a real folder, or has something directly in it."""
+    if os.access(folder, os.W_OK):
+        return True
+    with contextlib.suppress(OSError), os.scandir(folder) as entries:
+        return any(os.access(each, os.W_OK) for each in entries if not each.is_symlink())
+    return False
+
+
+def _copy_foreign_folders(path: str, way: list[str], changes: str) -> None:
+    """Create the folders of a way below `path`, as far as the last one that another user owns.
+
+    overlayfs would copy them at the first write, but fails if a user namespace lacks the owner.
+    """
+    for folder in reversed(list(dropwhile(_is_own, reversed(way)))):
+        copy = os.path.join(changes, os.path.relpath(folder, path))
+        os.makedirs(copy, exist_ok=True)
+        _imitate(copy, os.stat(folder))
+
+
+def _is_own(path: str) -> bool:
+    status = os.stat(path)
+    owner = (status.st_uid, status.st_gid)
+    return owner == (os.geteuid(), os.getegid()) and _UNMAPPED not in owner
 
 
 def _is_plain_folder(path: str) -> bool:

@@ -1,4 +1,4 @@
-"""Mounting of overlayfs, and the choice of a place that can hold its changes."""
+"""Mounting of overlayfs, and the choice of its options."""
 
 from __future__ import annotations
 
@@ -31,15 +31,19 @@ def mount(source: str, layer: str, target: str, options: str) -> None:
     os.chmod(f"{work}/work", 0o700)
 
 
-def prepare_store(store: str) -> str:
-    """Make a folder fit to hold layers, and return their options. Raises OSError.
+def options_for(folder: str) -> str:
+    """Return the options for layers in a folder. Raises OSError if it can hold none."""
+    # Without attributes, overlayfs mounts all the same, but cannot replace a directory.
+    for kind, options in _OPTIONS.items():
+        with contextlib.suppress(OSError):
+            os.setxattr(folder, f"{kind}.planc", b"")
+            return options
+    raise OSError(errno.EOPNOTSUPP, "its file system cannot hold the changes of overlayfs", folder)
 
-    The layers are in memory if the folder's file system is unfit, as NFS and overlayfs itself are.
-    """
-    with contextlib.suppress(OSError):
-        return _try(store)
-    namespaces.mount("tmpfs", store, kind="tmpfs")
-    return _try(store)
+
+def copies_any_owner(options: str) -> bool:
+    """Return False in a user namespace, where overlayfs cannot copy what another user owns."""
+    return options == _OPTIONS["trusted"]
 
 
 def without_redirects(options: str) -> str:
@@ -65,16 +69,6 @@ def probe() -> None:
         _mount_empty("/dev/trial", _OPTIONS["user"])
     except OSError as error:
         raise OSError(error.errno, error.strerror, "overlayfs of Linux 5.11 or later") from None
-
-
-def _try(store: str) -> str:
-    # Without attributes, overlayfs mounts all the same, but cannot replace a directory.
-    for kind, options in _OPTIONS.items():
-        with contextlib.suppress(OSError):
-            os.setxattr(store, f"{kind}.planc", b"")
-            _mount_empty(f"{store}/trial-{kind}", options)
-            return options
-    raise OSError(errno.EOPNOTSUPP, "its file system cannot hold the changes of overlayfs", store)
 
 
 def _mount_empty(layer: str, options: str) -> None:
