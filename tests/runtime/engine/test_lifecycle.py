@@ -16,6 +16,7 @@ from typing import Any
 
 import pytest
 
+from planc_host.private_folders import private_paths
 from planc_runtime.backends.sim.cluster_environment import SimWorld
 from planc_runtime.backends.sim.fault_handles import SimFaultHandle
 from planc_runtime.engine.state.event_log import EventLog
@@ -53,12 +54,15 @@ def begin(project: Any, body: str, backend: str) -> subprocess.Popen[str]:
     raise AssertionError(process.communicate()[0])
 
 
-def processes_below(folder: Path) -> list[str]:
-    """Return the command lines of processes that work in a folder."""
+def processes_below(root: Path) -> list[str]:
+    """Return the command lines of processes that work in a project or in its scenario's folder."""
+    folders = {root, private_paths(root / "reports/demo/tiny/scenarios/test_it_works")[0]}
     found = []
     for entry in Path("/proc").iterdir():
         try:
-            if entry.name.isdigit() and Path(os.readlink(entry / "cwd")).is_relative_to(folder):
+            if entry.name.isdigit() and any(
+                map(Path(os.readlink(entry / "cwd")).is_relative_to, folders)
+            ):
                 found.append((entry / "cmdline").read_text().replace("\0", " "))
         except OSError:
             continue
