@@ -119,6 +119,7 @@ def _run_in(
         settings = Settings(summary.seed, folder, options.coverage, fault_kinds, work.alias)
         settings = replace(settings, budget=_budget(), allow_hosts=options.allow_hosts)
         settings = replace(settings, may_adopt=_may_adopt(declaration), project=config.root)
+        settings = replace(settings, links=folder.parent)
         if uses_compose(declaration.clusters):
             config = optional_parts.with_stacks(config, summary)
         config = _with_redacted_progress(config)

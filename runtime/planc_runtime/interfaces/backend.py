@@ -76,6 +76,8 @@ class Settings:
     """True if a cluster may name pods without a release, which must then be running already."""
     project: Path | None = None
     """The root of the user's project. No node may change it, or any other file of the user."""
+    links: Path | None = None
+    """A folder above `directory` that the backend may fill with links to the project's files."""
 
 
 class FaultHandle(Protocol):

@@ -14,6 +14,7 @@ import pytest
 from tests.support import sandboxes
 
 from planc.optional.init.recording.recorded_command import RecordedCommand
+from planc_runtime.backend_support.launch.project_links import link_project
 from planc_runtime.optional.linux.detection import network_mode
 from support.docker import require_engine
 
@@ -112,6 +113,20 @@ scenario "sandbox" {
   expect call app.say("ask PORT") on w has value == "old"
 }
 """
+UPWARD_TOOL = """
+until [ -e planc.yaml ] || [ "$PWD" = / ]; do cd -P ..; done
+grep -q A= .env || exit 1
+echo A=2 >.env
+[ "$1" = setup ] || { echo found; exec sleep 1000; }
+"""
+UPWARDS = """
+service tool {
+  setup   "sh {project}/tool.sh setup"
+  command "sh {project}/tool.sh"
+  ready   log "found" within 60s
+}
+scenario "finds the project" { expect tool.n1.running }
+"""
 
 
 def contents(folder: Path) -> dict[Path, bytes]:
@@ -175,6 +190,57 @@ def test_on_docker_a_setup_and_a_sandbox_get_a_copy(root):
     output = run(root, None, "docker", COMMANDS + SANDBOX.replace("PORT", "5432"))
 
     assert "2 passed in" in output, output
+
+
+@pytest.mark.parametrize("place", ["root", "userns", "redirect", "docker"])
+def test_a_tool_that_searches_upwards_finds_private_files_of_the_project(root, place):
+    if place == "docker":
+        require_engine()
+    (root / "tool.sh").write_text(UPWARD_TOOL)
+
+    output = run(root, None, place, UPWARDS)
+
+    assert "1 passed" in output, output
+
+
+def test_a_search_upwards_goes_on_to_the_root_of_the_repository(tmp_path):
+    repository, links = tmp_path / "repository", tmp_path / "links"
+    for each in (repository / ".git", repository / "app", links):
+        each.mkdir(parents=True)
+    for name in ("package.json", "app/package.json", ".python-version"):
+        (repository / name).write_text(name)
+
+    link_project(links, repository / "app")
+
+    assert (links / "package.json").read_text() == "app/package.json"
+    assert sorted(os.listdir(links)) == [".git", ".python-version", "app", "package.json"]
+
+
+def test_a_power_cut_is_not_judged_if_such_a_tool_keeps_data_above_its_directory(root):
+    (root / "tool.sh").write_text(UPWARD_TOOL.replace("exec sleep", "echo row >rows; exec sleep"))
+    cut = "\ncrash tool.n1\nlose unsynced writes of tool.n1\n"
+    plan = UPWARDS.replace("expect tool.n1.running", cut)
+
+    output = run(root, None, "userns", plan)
+
+    assert "rows, outside `{node.data}`" in " ".join(output.split()), output
+
+
+def test_writes_into_a_system_folder_are_bounded_and_those_into_the_project_are_not(root):
+    if os.geteuid() != 0 or not os.path.isdir("/opt"):
+        pytest.skip("it needs another user, and a folder of root")
+    plan = """
+    service job { command "sleep 1000" }
+    scenario "writes" {
+      expect exec "fallocate -l 1M /opt/planc-small" on job.n1
+      expect exec "sh -c 'fallocate -l 300M /opt/planc-large 2>&1 | grep space'" on job.n1
+      expect exec "fallocate -l 300M {project}/large" on job.n1
+    }
+    """
+
+    output = run(root, sandboxes.ORDINARY_USER, "userns", plan)
+
+    assert "1 passed" in output, output
 
 
 @pytest.mark.parametrize("place", ["redirect", "loopback"])

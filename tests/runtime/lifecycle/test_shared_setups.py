@@ -259,7 +259,7 @@ def test_a_copy_follows_no_link_out_of_the_view(tmp_path):
         path.mkdir()
     changes = view_changes.ViewChanges({"/project": layer})
     (layer / "data").write_text("new")
-    changes.save(saved)
+    changes.save(saved, None)
     (real / "data").write_text("the developer's")
     (view / "project").symlink_to(real)
 

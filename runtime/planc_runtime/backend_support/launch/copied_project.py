@@ -9,6 +9,7 @@ from pathlib import Path
 from planc_host.atomic_files import discard
 from planc_host.output_folders import SANDBOX_STORE
 from planc_host.project_copy import ProjectCopy
+from planc_runtime.backend_support.launch.project_links import link_project
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch
@@ -17,6 +18,7 @@ from planc_runtime.interfaces.node import Launch
 class CopiedProject(ProjectCopy):
     def __init__(self, project: Path, settings: Settings) -> None:
         self._store = settings.directory / SANDBOX_STORE
+        self._links = settings.links
         kept = filter(None, (settings.directory, settings.alias))
         super().__init__(project, self._store, kept)
 
@@ -33,6 +35,8 @@ class CopiedProject(ProjectCopy):
         finally:
             # The thread must not write into a scenario that has been closed.
             await asyncio.gather(copying, return_exceptions=True)
+        if self._links is not None:
+            link_project(self._links, self.project, self.root)
 
     def relocated_launch(self, launch: Launch) -> Launch:
         """Return a launch that names the copy. Its parameters follow with the environment."""

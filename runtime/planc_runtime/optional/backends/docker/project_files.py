@@ -12,16 +12,21 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from planc_host.atomic_files import discard
 from planc_host.bundled_libraries import BUNDLED_FOLDER
+from planc_host.output_folders import SANDBOX_STORE
 from planc_runtime.backend_support.launch.copied_project import CopiedProject
+from planc_runtime.backend_support.launch.project_links import link_project
 from planc_runtime.interfaces.backend import HostCommand, Settings
 from planc_runtime.interfaces.node import Launch
+from planc_runtime.optional.backends.docker.host_image_builder import bind_mount
 
 
 class ProjectFiles:
     def __init__(self, settings: Settings) -> None:
         project = settings.project
         self._planned = None if project is None else CopiedProject(project, settings)
+        self._links = settings.directory.absolute() / f"{SANDBOX_STORE}-links"
         self._lock = asyncio.Lock()
         self._copy: CopiedProject | None = None
 
@@ -29,6 +34,8 @@ class ProjectFiles:
         """Return the mounts of a node without an image, with the copy in the project's place."""
         if launch.sandbox is not None:
             await self._make_copy()
+        if launch.cwd is None and self._planned is not None:
+            mounts = [*mounts, self._links_above(launch.info.data, self._planned.project)]
         return [*mounts] if self._copy is None else [_of_copy(each, self._copy) for each in mounts]
 
     async def for_command(self, command: HostCommand, *, has_image: bool) -> HostCommand:
@@ -52,6 +59,14 @@ class ProjectFiles:
     def close(self) -> None:
         if self._planned is not None:
             self._planned.close()
+        discard(self._links)
+
+    def _links_above(self, data: Path, project: Path) -> Any:
+        """Return a mount with links to the project, which only a container may follow."""
+        folder = self._links / data.name
+        (folder / data.name).mkdir(parents=True, exist_ok=True)
+        link_project(folder, project)
+        return bind_mount(folder, target=str(data.parent))
 
     async def _make_copy(self) -> None:
         async with self._lock:

@@ -167,7 +167,8 @@ class LocalNode:
         """Return the folders in which a node may keep data, although they are not its disk."""
         if launch.sandbox is not None:
             return ["/", os.path.realpath(self._private.text(str(launch.sandbox.project)))]
-        return [os.path.realpath(each) for each in (*launch.path, launch.cwd) if each]
+        folders = (*launch.path, launch.cwd, self._private.links)
+        return [os.path.realpath(each) for each in folders if each]
 
     async def stop(self) -> Evidence:
         """Stop the node according to its StopPolicy; see `Node.stop`."""

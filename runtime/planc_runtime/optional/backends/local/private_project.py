@@ -11,6 +11,7 @@ from pathlib import Path
 
 from planc_runtime.backend_support.launch import command_line
 from planc_runtime.backend_support.launch.copied_project import CopiedProject
+from planc_runtime.backend_support.launch.project_links import link_project
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch
 from planc_runtime.interfaces.sandboxes import SandboxHolder
@@ -28,6 +29,8 @@ class PrivateProject:
         self.view: LocalView | None = None
         self._copy: CopiedProject | None = None
         self._has_withheld = False
+        self.links: Path | None = None
+        """The folder that a tool which searches upwards takes for the project's root."""
 
     async def open(
         self, settings: Settings, network: Network, pid_of: Callable[[str], int | None]
@@ -35,12 +38,15 @@ class PrivateProject:
         """Raises CannotRun."""
         if settings.project is None:
             return
+        self.links = settings.links
         if isinstance(network, NetnsNetwork) and FILE_VIEW in network.capabilities:
             # overlayfs refuses some file systems, and the project may be on one of them.
             with suppress(NetnsError):
                 self.view = LocalView(network.rpc, settings.directory, settings.project, pid_of)
         if self.view is not None:
             await self.view.inspections.start()
+            if settings.links is not None:
+                link_project(settings.links, settings.project)
         else:
             self._copy = CopiedProject(settings.project, settings)
             await self._copy.open()

@@ -169,7 +169,7 @@ class SharedRunner:
         if any(self.setup.files_folder.iterdir()):
             raise NotCopyable("may have written into the scenario's folder")
         servers = await self._called_servers()
-        await in_thread(changes.save, view)
+        await in_thread(changes.save, view, self.settings.links)
         own = self.setup.launch.info.data
         # A server may name its own directory, as PostgreSQL does again at each start.
         paths = {f"{own}", f"{own.resolve()}", f"{self.setup.files_folder}"}

@@ -29,12 +29,17 @@ class ViewChanges:
             for parent, folders, files in os.walk(layer)
         }
 
-    def save(self, folder: Path) -> None:
-        """Copy the changes into an empty folder. Raises OSError and NotCopyable."""
+    def save(self, folder: Path, links: Path | None) -> None:
+        """Copy the changes into an empty folder. Raises OSError and NotCopyable.
+
+        `links` has the links to the project, and another path in each scenario.
+        """
         index: list[tuple[str, str | None]] = []
         for point, layer in self._layers.items():
             _require_complete(layer)
             for path, source in self._below(point, str(layer), shows_real_files=True):
+                if links is not None and Path(path).is_relative_to(links):
+                    raise NotCopyable(f"writes {Path(path).name} above the node's directory")
                 name = None if source is None else str(len(index))
                 if name is not None:
                     Change(str(folder / name), source).apply()
