@@ -1,6 +1,6 @@
 """Benchmark of what the private files of nodes cost: the view, and the copy of a large project.
 
-    python tests/benchmarks/private_files.py [--against OTHER/bin/planc] [--rounds 3] [--files 50000]
+    python tests/benchmarks/private_files.py [--against OTHER/bin/planc] [--rounds N] [--files N]
 
 The two versions of planc alternate, and their medians are compared. Under root, an ordinary user
 runs the mode `userns`.
