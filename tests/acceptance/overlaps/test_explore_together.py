@@ -217,8 +217,10 @@ def test_a_cache_that_outlasts_a_restore_gets_fresh_records(tmp_path, mode, coun
     assert any("fresh records" in each for each in summary.remarks)
 
 
-def test_a_database_of_the_user_is_never_restored(tmp_path):
-    file = tmp_path / "own.db"
+def test_a_database_of_the_user_is_never_restored(tmp_path, tmp_path_factory, monkeypatch):
+    # Only on a host without namespaces does a node reach a real file, outside the project.
+    monkeypatch.setenv("PLANC_NETWORK_MODE", "redirect")
+    file = tmp_path_factory.mktemp("home") / "own.db"
 
     summary = explore(tmp_path, "buggy", [VOTE, "call api.programme()"], file=file)
 
