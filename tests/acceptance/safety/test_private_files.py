@@ -217,7 +217,7 @@ def test_a_search_upwards_goes_on_to_the_root_of_the_repository(tmp_path):
 
 
 def test_a_power_cut_is_not_judged_if_such_a_tool_keeps_data_above_its_directory(root):
-    (root / "tool.sh").write_text(UPWARD_TOOL.replace("exec sleep", "echo row >rows; exec sleep"))
+    (root / "tool.sh").write_text(UPWARD_TOOL.replace("echo A=2 >.env", "echo row >rows"))
     cut = "\ncrash tool.n1\nlose unsynced writes of tool.n1\n"
     plan = UPWARDS.replace("expect tool.n1.running", cut)
 
