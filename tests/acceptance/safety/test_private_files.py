@@ -226,6 +226,26 @@ def test_a_power_cut_is_not_judged_if_such_a_tool_keeps_data_above_its_directory
     assert "rows, outside `{node.data}`" in " ".join(output.split()), output
 
 
+def test_a_node_that_drops_its_privileges_reaches_its_data_in_a_closed_folder(root):
+    (root / "plans/modes.py").write_text(
+        "from pathlib import Path\ndef is_closed(data):\n"
+        "    return any(not each.stat().st_mode & 1 for each in Path(data).parents)\n"
+    )
+    plan = """
+    service job { command "sleep 1000" }
+    scenario "drops" {
+      expect exec "chmod 777 {job.n1.data}" on job.n1
+      expect exec "setpriv --reuid=65534 touch {job.n1.data}/file" on job.n1
+      let is_closed = python "modes:is_closed"(job.n1.data)
+      expect is_closed == true
+    }
+    """
+
+    output = run(root, None, "root", plan)
+
+    assert "1 passed" in output, output
+
+
 def test_writes_into_a_system_folder_are_bounded_and_those_into_the_project_are_not(root):
     if os.geteuid() != 0 or not os.path.isdir("/opt"):
         pytest.skip("it needs another user, and a folder of root")

@@ -113,6 +113,7 @@ class _Builder:
     def build(self) -> FileView:
         os.mkdir(self._root)
         self._show("/")
+        self._open_the_way(os.path.realpath(os.path.dirname(self._real)))
         namespaces.bind(self._real, self._root + self._real)
         # A program that watches the project would take the copies of its files for changes.
         namespaces.mount("tmpfs", self._root + self._store, kind="tmpfs")
@@ -125,6 +126,17 @@ class _Builder:
         )
         namespaces.replace_root(self._root)
         return view
+
+    def _open_the_way(self, folder: str) -> None:
+        """Let a process that drops its privileges, as nginx does, reach the scenario's folder.
+
+        Only the view changes, so the folders stay closed to the other users of the host.
+        """
+        while folder != "/":
+            with contextlib.suppress(OSError):
+                if not (mode := os.stat(self._root + folder).st_mode) & stat.S_IXOTH:
+                    os.chmod(self._root + folder, stat.S_IMODE(mode) | stat.S_IXGRP | stat.S_IXOTH)
+            folder = os.path.dirname(folder)
 
     def _show(self, path: str) -> None:
         if path in _OF_KERNEL:
