@@ -50,7 +50,7 @@ def test_a_serial_load_of_several_clients_is_a_finding(tmp_path):
 
 
 def test_one_client_without_a_fault_needs_no_overlap_restart_or_retry(tmp_path):
-    template = plan("collection", COUNTER, "rate 50/s", TOTAL)
+    template = plan("collection", COUNTER, "clients 1\n rate 50/s", TOTAL)
 
     assert conditional(tmp_path, template) == ([], {"dropped-writes:when=sometimes": "detected"})
 

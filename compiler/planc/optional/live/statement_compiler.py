@@ -166,8 +166,9 @@ class StatementCompiler:
             build.analyzer.plan(self._path),
             _Typed(self._path, self._end_of_plan, len(before), text),
         )
-        # A held cluster has no timeout.
-        found = [e for e in build.diagnostics(self._path) if e.code != code_of("timeout-too-short")]
+        # A held cluster has no timeout, and an `always` watches statements that are yet to come.
+        ignored = {code_of("timeout-too-short"), code_of("idle-statement")}
+        found = [each for each in build.diagnostics(self._path) if each.code not in ignored]
         _raise_errors(build, found, typed)
         _raise_errors(build, _misplaced(build.project.load(self._path).tree, len(before)), typed)
         assert plan is not None
