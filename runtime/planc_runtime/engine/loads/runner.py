@@ -123,7 +123,9 @@ class LoadRunner:
             self.context.allow_time(spec.rate.when(spec.limit))
         spec = replace(spec, values=replace(spec.values, generated=generated))
         spec = self.reserved_keys.with_evidence(spec, workload, seconds)
+        declared_clients = spec.clients
         spec, sender = self.policy.prepare(workload, spec, seconds, is_alone=is_alone)
+        self.recorder.notes.has_added_clients |= spec.clients > declared_clients
         nodes = await self.target_nodes(workload)
         nodes = served_by(workload.client, nodes) or nodes
         parts = self._processes(workload, spec.clients)

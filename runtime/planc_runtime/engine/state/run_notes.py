@@ -69,6 +69,8 @@ class RunNotes:
     ending_error: EndingError | None = None
     is_partial: bool = False
     """True if a stress run has left something to the declared run."""
+    has_added_clients: bool = False
+    """True if a stress run has sent some load with more clients than the plan has."""
     turned_away: int = 0
     """The requests that a working service refused as too many, or served too late."""
     errors: Counter[str] = field(default_factory=Counter)

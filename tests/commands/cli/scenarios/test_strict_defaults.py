@@ -108,3 +108,13 @@ def test_a_declared_worker_starts(run, broken, line, verdict, nodes):
     summary = run(broken, WORKER, f'{line}\ncall kv.write("a", 1)\nwait 2s')
 
     assert (summary.verdict, len(summary.nodes)) == (verdict, nodes), summary.because
+
+
+def test_a_condition_may_rely_on_the_one_client_of_the_plan(run):
+    workload = "workload kv on stores {\n client kv\n mix read 50%, write 50%\n think 1s\n}"
+    body = "run kv for 30s\nexpect len(history) < 60\nexpect history is linearizable"
+
+    summary = run("no", workload, body)
+
+    assert summary.verdict == "passed", summary.because
+    assert [each.name for each in summary.excuses] == ["overruled stress"]
