@@ -201,8 +201,8 @@ STRESS_ERRORS = ExcuseRule(
 )
 OVERRULED_STRESS = ExcuseRule(
     "overruled stress",
-    "The declared run decides a condition that failed in the stress run with added clients or while "
-    "the service turned bursts away, and what the stress run left open.",
+    "The declared run decides a condition that failed in the stress run with added clients or "
+    "while the service turned bursts away, and what the stress run left open.",
     "a higher `rate`",
     "run",
     "the declared run decided what the stress run could not{busy}: {because}",
