@@ -165,7 +165,7 @@ FINDS_NOTHING = Exemption(
 )
 FOLLOWER = Exemption(
     "former leader",
-    "A workload's `nodes` have roles, and none of them is the leader any more.",
+    "None of a workload's `nodes` leads any more, or a node has a role in which none has served.",
     "{node} is no leader, and may refuse requests",
     Scope.OPERATION,
     _LOADS,

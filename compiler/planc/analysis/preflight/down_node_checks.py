@@ -183,7 +183,7 @@ class DownNodeChecker:
                 message = "a node is down here, so this check cannot cover each node that it names"
                 self._findings.refuse("down-node-left-out", read.span, message, _HELP)
             else:
-                message = "a node may be down here, and this list then leaves it out"
+                message = "a node may be down here, and this check then cannot cover it"
                 self._findings.warn("down-node-left-out", read.span, message, _HELP)
 
     def _surely_lacks(self, read: Nodes) -> bool:

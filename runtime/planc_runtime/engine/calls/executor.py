@@ -24,6 +24,7 @@ from planc_runtime.clients.flow_steps import flow_steps
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.http_encoder import InvalidRequest
 from planc_runtime.clients.http_step_client import send
+from planc_runtime.clients.routing import MISDIRECTED
 from planc_runtime.clients.spec import Command, OperationSpec
 from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.clients.tcp_connection import host_port
@@ -152,6 +153,8 @@ class CallExecutor:
             if client.over == "sql" and reply.reply_class is ReplyClass.CONNECTION_REFUSED:
                 node = reply.display_node or "each node"
                 message += f"; the log of {node} says whether it listens there"
+            if on is not None and reply.fields.get("status") in MISDIRECTED:
+                message += "; a call with `on` is not sent on to other nodes"
             raise RequestFailed(message, partial(exchange_of, reply), help=suggest_fix(reply.error))
         return reply
 

@@ -97,9 +97,11 @@ class FinalReads:
             written, first = self._written(workload), len(self.oplog.history)
             optional = self._never_acknowledged(workload, written)
             server = probe.node or self._known_server(workload, reader)
-            for node in [each.node for each in reader.endpoints] if each_node else [None]:
-                await reader.beginning_at(server).read(written, node, optional=optional)
-            if not each_node:
+            if each_node:
+                for each in reader.endpoints:
+                    await reader.read(written, each.node, optional=optional)
+            else:
+                await reader.beginning_at(server).read_when_served(written, optional=optional)
                 await self._read_each_replica(reader, self.oplog.history.operations[first:])
             if not probe.read_back:
                 self._void_reserved_reads(workload)
@@ -165,9 +167,11 @@ class FinalReads:
         """In a scenario without a load, read every key that calls changed into its history."""
         for reader, written in self._call_readers():
             first = len(self.oplog.history)
-            for node in [each.node for each in reader.endpoints] if each_node else [None]:
-                await reader.read(written, node)
-            if not each_node:
+            if each_node:
+                for each in reader.endpoints:
+                    await reader.read(written, each.node)
+            else:
+                await reader.read_when_served(written)
                 await self._read_each_replica(reader, self.oplog.history.operations[first:])
 
     async def read_survivors(self, retry_for: float) -> None:
@@ -361,7 +365,7 @@ class FinalReads:
                         node = nodes[turn % len(nodes)] if nodes else None
                         await reader.read([(write.key,)], node, retry_for=0.0)
                         continue
-                    await reader.read([(write.key,)], retry_for=deadline - self.phases.now())
+                    await reader.read_when_served([(write.key,)], deadline - self.phases.now())
                     # A 404 shows a loss only if the read can find keys, which the probe tests.
                     unproven = (
                         history.operations[-1].reply_class in KEY_MISSING

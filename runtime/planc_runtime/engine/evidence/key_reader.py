@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Container, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.clients.connect import connect
+from planc_runtime.clients.routing import MISDIRECTED
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.call_recording import complete_operation
 from planc_runtime.engine.clients.factory import ClientFactory, may_choose_node
@@ -18,6 +19,7 @@ from planc_runtime.engine.clients.routes import Route
 from planc_runtime.engine.loads.key_reservation_policy import (
     operation_of,
 )
+from planc_runtime.engine.recovery.retries import PATIENCE
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.stopwatch import spends
@@ -41,10 +43,12 @@ from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.operation_verbs import LOCAL_READ, STEPS
 
 RECOVERY_TIMEOUT = 15.0
-"""Seconds in which a healed cluster must serve again."""
+"""Seconds for which a cluster that serves may still fail a read, or lack the probe's write."""
 SILENCE_TIMEOUT = 5.0
 """Further seconds without an answer after which the remaining keys stay unread."""
 PAUSE = 0.1
+_LONG_PAUSE = 1.0
+"""Seconds between the requests to a cluster that has not served for `RECOVERY_TIMEOUT`."""
 _NOT_AWAITED = "since an earlier check, and the wait ended early, because the scenario has failed"
 Arguments = tuple[Any, ...]
 
@@ -54,6 +58,8 @@ class RetryTime:
     """The seconds that some readers may still spend together on the repetition of failed reads."""
 
     left: float = RECOVERY_TIMEOUT
+    is_outage_awaited: bool = False
+    """True once a reader has waited in vain for any answer."""
 
 
 class Lag(NamedTuple):
@@ -99,6 +105,8 @@ class KeyReader:
     route: Route
     workload: str
     """The workload whose keys it reads, or an empty string for those of calls."""
+    referring: set[str | None] = field(default_factory=set)
+    """The nodes that have answered a read by saying that another node is responsible."""
 
     @property
     def read_operation(self) -> Operation:
@@ -170,7 +178,7 @@ class KeyReader:
         topology = self.client_factory.topology
         return topology.all_dead(topology.clusters.get(self.cluster_tag.name or "", ()))
 
-    async def probe(self, retry_for: float = RECOVERY_TIMEOUT, *, is_awaited: bool = True) -> Probe:
+    async def probe(self, retry_for: float = PATIENCE, *, is_awaited: bool = True) -> Probe:
         """Wait until the cluster acknowledges a write and returns it."""
         first = len(self.oplog.history)
         probe = await self._probe(retry_for, is_awaited=is_awaited)
@@ -210,10 +218,12 @@ class KeyReader:
         if write is None or read is None or len(write.parameters) != 2:
             return Probe()
         now, absences = self.world.now, self.absent_keys
-        deadline, number, error, node = now() + retry_for, 0, "", None
+        began, number, error, node = now(), 0, "", None
+        # The time to return a write starts when the cluster serves.
+        deadline, serves_since = began + retry_for, began
         connection, misses = self._session(), list[_Miss]()
         try:
-            while now() < deadline:
+            while now() < min(deadline, serves_since + RECOVERY_TIMEOUT):
                 number += 1
                 # An interface may accept only strings or only numbers, so the probe alternates.
                 value = f"probe-{number}" if number % 2 else number
@@ -241,10 +251,35 @@ class KeyReader:
                     connection = following._session()
                 if error:
                     self.config.show_phase(Phase.CHECK, f"before the final reads, {ending}")
-                await asyncio.sleep(PAUSE)
+                    serves_since = now()
+                is_long = bool(error) and now() - began > RECOVERY_TIMEOUT
+                await asyncio.sleep(_LONG_PAUSE if is_long else PAUSE)
         finally:
             await connection.close()
         return Probe(False, error, node)
+
+    async def read_when_served(
+        self,
+        keys: Sequence[Arguments],
+        retry_for: float = RECOVERY_TIMEOUT,
+        optional: Container[Arguments] = (),
+    ) -> None:
+        """Read keys from any node. If none answers, wait for that as for a recovery."""
+        first, deadline = len(self.history), self.world.now() + PATIENCE
+        await self.read(keys, None, retry_for, optional)
+        required = [each for each in keys if each not in optional]
+        if not required or self.retry_time.is_outage_awaited or self._has_answer(first):
+            return
+        while self.world.now() < deadline and not self._why_in_vain:
+            await asyncio.sleep(_LONG_PAUSE)
+            await self.read(required[:1], retry_for=0.0)
+            if self._has_answer(first):
+                await self.read(keys, None, retry_for, optional)
+                return
+        self.retry_time.is_outage_awaited = True
+
+    def _has_answer(self, first: int) -> bool:
+        return not all(map(_is_unread, self.history.operations[first:]))
 
     @spends(Phase.READ)
     async def read(
@@ -302,6 +337,8 @@ class KeyReader:
             reply, absent = await self._ask(connection, local or self.read_operation, args)
             complete_operation(operation, reply, self.world, self.oplog, self.history)
             operation.node = operation.node or node
+            if reply.fields.get("status") in MISDIRECTED:
+                self.referring.add(operation.node)
             if is_avoided or self.route.omits(operation.node):
                 operation.extra[OFF_ROUTE] = True
             if is_avoided and self.route.shares_data(operation.node):

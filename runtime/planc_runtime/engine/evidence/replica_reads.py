@@ -10,6 +10,7 @@ from math import inf
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.evidence.key_reader import PAUSE, Arguments, KeyReader, RetryTime
+from planc_runtime.engine.recovery.retries import PATIENCE
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.history.history import History
@@ -17,12 +18,13 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import OFF_ROUTE
 from planc_runtime.history.windows import CONVERGENCE
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import KEY_MISSING, UNANSWERED, ReplyClass
 from planc_runtime.results.summary import FaultSummary
 from planc_vocabulary.faults import DAMAGING, FAULTS, HEALED_BY_START
 from planc_vocabulary.operation_verbs import LOCAL_READ
 
-_START = 60.0
-"""Seconds in which a replica must answer its first read. A recovery gets as many."""
+_FAILURES = UNANSWERED | {ReplyClass.ERROR}
+"""The replies of a broken node. A follower that refuses by design may give them too."""
 _REJOIN = 3.0
 """Seconds for which a replica that answers may still refuse some of the keys."""
 _Reads = dict[Hashable, Operation]
@@ -43,6 +45,7 @@ class ReplicaReads:
     phases: RunPhases
     _answers: dict[str, _Reads] = field(default_factory=dict)
     """For each node that was asked. They include the answers to which it has redirected."""
+    _last_replies: dict[str, ReplyClass] = field(default_factory=dict)
     _report: ReplicaReport = field(default_factory=ReplicaReport)
 
     async def compare_with(self, reads: Sequence[Operation]) -> ReplicaReport:
@@ -64,8 +67,8 @@ class ReplicaReads:
         await run_concurrently(self._ask(node, _arguments(reference)) for node in nodes)
         # Each node of a sharded store may refuse the keys of the others.
         complete = [node for node in nodes if len(self._own(node)) == len(reference)]
-        followers_serve = len(complete) > 1 or self._did_followers_serve()
-        expected = [e for e in nodes if followers_serve or self._own(e)] if complete else []
+        all_serve = len(complete) > 1 or not self._do_followers_refuse()
+        expected = [e for e in nodes if all_serve or self._own(e)] if complete else []
         if self.reader.local_read is not None:
             expected = nodes
         await run_concurrently(self._ask_for_the_rest(node, reference) for node in expected)
@@ -87,8 +90,11 @@ class ReplicaReads:
         names = {self._name(each.node) for each in self.reader.endpoints}
         return FAULTS[fault.kind].lasts and not names.isdisjoint(fault.targets)
 
-    def _did_followers_serve(self) -> bool:
-        """Return whether every node that the load asked before its first fault gave answers."""
+    def _do_followers_refuse(self) -> bool:
+        """Return whether the nodes without an answer are known to refuse reads by design.
+
+        The errors of restarted nodes do not show that, because the restart may have caused them.
+        """
         first_fault = min((each.start for each in self.faults), default=inf)
         cluster, name = self.reader.cluster_tag.name, self.reader.read_operation.name
         early = [
@@ -97,13 +103,27 @@ class ReplicaReads:
             if each.workload and each.f == name and each.cluster == cluster
             if each.completed is not None and each.completed < first_fault
         ]
-        return len({each.node for each in early}) > 1 and all(each.served for each in early)
+        if not all(each.served or each.reply_class in KEY_MISSING for each in early):
+            return True
+        if len({each.node for each in early}) > 1:
+            return False
+        if self.reader.client.route == "leader" or self.reader.referring:
+            return True
+        restarts = (each for each in self.faults if each.kind in HEALED_BY_START)
+        restarted = {name for each in restarts for name in each.targets}
+        return any(
+            self._name(node) not in restarted or reply not in _FAILURES
+            for node, reply in self._last_replies.items()
+            if not self._own(node)
+        )
 
     async def _ask(self, node: str, keys: Sequence[Arguments], retry_for: float = 0.0) -> str:
         """Read some keys at a node, and return the error of the last read."""
         trial = replace(self.reader, history=History(), retry_time=RetryTime(retry_for))
         await trial.read(keys, node, retry_for)
         self._answers[node] |= _successes(trial.history)
+        if trial.history.operations:
+            self._last_replies[node] = trial.history.operations[-1].reply_class
         return next((each.error or "a refusal" for each in reversed(trial.history.operations)), "")
 
     def _own(self, node: str) -> _Reads:
@@ -114,10 +134,12 @@ class ReplicaReads:
         answers, name = self._answers[node], self._name(node)
         if not answers:
             may_be_silent, first = self._may_be_silent(node), _arguments(reference)[:1]
-            error = await self._ask(node, first, _REJOIN if may_be_silent else _START)
+            error = await self._ask(node, first, _REJOIN if may_be_silent else PATIENCE)
             if not (answers or may_be_silent):
                 self._report.doubts.append(
-                    f"{name} failed final reads that other nodes answered: {error}"
+                    f"{name} failed final reads that other nodes answered: {error}; if it has no "
+                    f"data, write `stop {name} for good` above this line; if only a leader "
+                    "answers, give the client `route leader`"
                 )
         unread = [read.args for key, read in reference.items() if key not in answers]
         await self._ask(node, unread, _REJOIN if answers else 0.0)

@@ -346,6 +346,8 @@ class LastingErrors:
         # A node that the last heal has started reports its new role only later.
         if deposed := self._deposed(ending):
             return Excuse(table.FOLLOWER, node=deposed.display_name)
+        if ending.has_new_role(outage.suspect):
+            return Excuse(table.FOLLOWER, node=outage.node.display_name)
         return self.exemptions.of_outage(outage)
 
     def _before_restarts(self, ending: LoadEnding) -> _Finding | None:

@@ -13,7 +13,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.recovery.probes import Probes
 from planc_runtime.engine.recovery.readiness import WaitReady
-from planc_runtime.engine.recovery.retries import Schedule
+from planc_runtime.engine.recovery.retries import PATIENCE, Schedule
 from planc_runtime.engine.recovery.suspects import Suspect, is_served, requests_by_operation
 from planc_runtime.engine.recovery.tolerance import FEWEST, Tolerance
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -27,8 +27,7 @@ from planc_runtime.results.summary import Reached, Reason
 from planc_vocabulary.faults import HEALED_BY_START, VERSION_CHANGES
 from planc_vocabulary.result_kinds import ResultKind
 
-_FIRST_ANSWER = Schedule(15.0, longest_pause=0.25)
-"""The check of the whole load has waited before, and judges whether the service has recovered."""
+_FIRST_ANSWER = Schedule(PATIENCE, longest_pause=0.25)
 
 
 @dataclass(slots=True)

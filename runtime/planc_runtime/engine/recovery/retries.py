@@ -15,7 +15,7 @@ from planc_vocabulary.result_kinds import ResultKind
 
 Problem = TypeVar("Problem")
 
-_BOUND, _SIMULATED_BOUND = 60.0, 120.0
+PATIENCE, _SIMULATED_PATIENCE = 60.0, 120.0
 """Seconds that outlast the usual leases, circuit breakers and visibility timeouts."""
 
 
@@ -38,7 +38,7 @@ class Retries:
 
     @property
     def default(self) -> Schedule:
-        return Schedule(_SIMULATED_BOUND if self.is_simulated else _BOUND)
+        return Schedule(_SIMULATED_PATIENCE if self.is_simulated else PATIENCE)
 
     async def lasting(
         self,

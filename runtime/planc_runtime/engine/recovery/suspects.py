@@ -62,6 +62,8 @@ class Suspect:
     """True until a probe succeeds, if its requests were rarely declined before the faults."""
     may_be_refused: bool = False
     """True if the state of a healthy service can explain all but a server error."""
+    peers: Sequence[ClusterNode] = ()
+    """If it is of one node: all that served the operation before the faults."""
     answers: list[Answer] = field(init=False)
     """Those of its last requests."""
     served_probes: int = field(init=False, default=0)
@@ -89,6 +91,12 @@ class Suspect:
 
 def is_served(workload: Workload, request: Operation) -> bool:
     return answer_of(workload.client, request.f, request.reply_class) is Answer.SERVED
+
+
+def _has_served_in_turn(node: ClusterNode, requests: Sequence[Operation]) -> bool:
+    """Whoever has served in turn with the others does not need to lead for that."""
+    turns = [name for name, _ in groupby(each.node for each in requests if each.served)]
+    return turns.count(node.name) > _MOST_TERMS
 
 
 def _mostly_succeed(requests: Sequence[Operation]) -> bool:
@@ -194,16 +202,26 @@ class LoadEnding:
         serving = {each.node for each in before if is_served(self.workload, each)}
         if len(serving) < 2 or any(each.node and each.node not in serving for each in before):
             return
-        for node in self.nodes:
-            if node.name in serving and not node.service.roles:
+        peers = [each for each in self.nodes if each.name in serving]
+        for node in peers:
+            if not node.service.roles or _has_served_in_turn(node, before):
                 sent = [each for each in whole.requests if node.received(each)]
                 if self._before(sent):
                     own = Suspect(
                         self.workload, whole.operation, [node], sent, self.tolerance_of(sent)
                     )
-                    own.is_of_node = True
+                    own.is_of_node, own.peers = True, peers
                     own.needs_success = self._needs_success(whole.operation, sent)
-                    yield own
+                    if not self.has_new_role(own):
+                        yield own
+
+    def has_new_role(self, suspect: Suspect) -> bool:
+        """Return whether a suspect's node has a role in which no node is known to have served."""
+        node, since = suspect.nodes[0], self.healing.first_fault
+        if not (suspect.peers and node.service.roles):
+            return False
+        unchanged = (each for each in suspect.peers if each.changes.get("role", 0.0) < since)
+        return all(each.last_role != node.last_role for each in unchanged)
 
     def stopped(self, *, is_busy: bool) -> Iterator[Suspect]:
         """Yield the last failed request of each operation that has stopped without a fault.
@@ -226,9 +244,7 @@ class LoadEnding:
 
     def _may_follow(self, node: ClusterNode, requests: Sequence[Operation]) -> bool:
         own = [each for each in requests if node.received(each)]
-        # Whoever has served in turn with the others does not need to lead for that.
-        turns = [name for name, _ in groupby(each.node for each in requests if each.served)]
-        if turns.count(node.name) > _MOST_TERMS:
+        if _has_served_in_turn(node, requests):
             return False
         if node.service.roles:
             return node.role != "leader" and own[-1].reply_class not in UNANSWERED

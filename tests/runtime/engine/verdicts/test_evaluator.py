@@ -127,7 +127,7 @@ def test_an_unreadable_key_is_not_a_lost_write(play: Any) -> None:
         """
     )
     assert summary.verdict is ScenarioVerdict.INCONCLUSIVE
-    assert "did not serve again within 15 s: `write` ended with " in summary.because
+    assert "did not serve again within 60 s: `write` ended with " in summary.because
 
 
 def test_a_cluster_that_acknowledges_but_stores_nothing_loses_writes(project: Any) -> None:
