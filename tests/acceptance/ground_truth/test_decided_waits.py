@@ -75,7 +75,7 @@ def test_the_final_reads_and_the_probes_share_one_patience(project):
 
 
 def test_a_cluster_that_serves_in_a_later_check_is_still_read(project):
-    summary = Case("breaks=all until=25", after=f"{DURABLE}\n{DURABLE}").run(project).summary
+    summary = Case("breaks=all until=72", after=f"{DURABLE}\n{DURABLE}").run(project).summary
 
     assert [each.result for each in summary.expectations] == ["inconclusive", "passed"]
 

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.engine.evidence import key_reader
+from planc_runtime.engine.evidence import final_reads
 from planc_runtime.engine.startup import start_waiter
 from planc_runtime.optional.suites import recovery as commands
 from support.running import ran
@@ -130,7 +130,7 @@ cluster web {{
 
 
 def test_a_failed_scenario_waits_only_once_for_its_final_reads(run, monkeypatch):
-    monkeypatch.setattr(key_reader.KeyReader.probe, "__defaults__", (1.5,))
+    monkeypatch.setattr(final_reads, "PATIENCE", 1.5)
     durable = "expect no acknowledged write is lost"
     broken = 'run traffic for 300ms\n expect call site.send("break")'
 

@@ -34,6 +34,7 @@ from planc_runtime.engine.loads.key_reservation_policy import (
     operation_of,
     sends,
 )
+from planc_runtime.engine.recovery.retries import PATIENCE
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
@@ -151,7 +152,10 @@ class FinalReads:
             return Probe()
         cluster, began = workload.on.name, self.phases.now()
         is_repeat = self.phases.waited_in_vain(cluster) > 0
-        probe = await reader.probe(is_awaited=not (is_repeat and self.recorder.is_decided))
+        retry_for = RECOVERY_TIMEOUT if is_repeat else PATIENCE
+        probe = await reader.probe(
+            retry_for, is_awaited=not (is_repeat and self.recorder.is_decided)
+        )
         if probe.error:
             self.phases.add_vain_wait(cluster, began)
         else:

@@ -178,7 +178,7 @@ class KeyReader:
         topology = self.client_factory.topology
         return topology.all_dead(topology.clusters.get(self.cluster_tag.name or "", ()))
 
-    async def probe(self, retry_for: float = PATIENCE, *, is_awaited: bool = True) -> Probe:
+    async def probe(self, retry_for: float, *, is_awaited: bool = True) -> Probe:
         """Wait until the cluster acknowledges a write and returns it."""
         first = len(self.oplog.history)
         probe = await self._probe(retry_for, is_awaited=is_awaited)
