@@ -34,7 +34,7 @@ from planc_runtime.engine.loads.key_reservation_policy import (
     operation_of,
     sends,
 )
-from planc_runtime.engine.recovery.retries import PATIENCE
+from planc_runtime.engine.overload.patience import PATIENCE
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder

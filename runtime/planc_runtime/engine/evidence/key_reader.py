@@ -19,7 +19,7 @@ from planc_runtime.engine.clients.routes import Route
 from planc_runtime.engine.loads.key_reservation_policy import (
     operation_of,
 )
-from planc_runtime.engine.recovery.retries import PATIENCE
+from planc_runtime.engine.overload.patience import PATIENCE
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.stopwatch import spends

@@ -10,7 +10,7 @@ from math import inf
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.evidence.key_reader import PAUSE, Arguments, KeyReader, RetryTime
-from planc_runtime.engine.recovery.retries import PATIENCE
+from planc_runtime.engine.overload.patience import PATIENCE
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.history.history import History

@@ -12,6 +12,9 @@ MAX_FACTOR, _MAX_EXTRA = 10, 60.0
 PROMPT = 0.9
 """Seconds within which an error is prompt. A later one may come from a timeout of the service."""
 
+PATIENCE, SIMULATED_PATIENCE = 60.0, 120.0
+"""Seconds that outlast the usual leases, circuit breakers and visibility timeouts."""
+
 
 def recovery_bound(nodes: int) -> float:
     """Return the seconds after a fault within which requests must work again.

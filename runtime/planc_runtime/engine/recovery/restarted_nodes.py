@@ -11,9 +11,10 @@ from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.engine.clients.answers import is_read_only, may_block
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.overload.patience import PATIENCE
 from planc_runtime.engine.recovery.probes import Probes
 from planc_runtime.engine.recovery.readiness import WaitReady
-from planc_runtime.engine.recovery.retries import PATIENCE, Schedule
+from planc_runtime.engine.recovery.retries import Schedule
 from planc_runtime.engine.recovery.suspects import Suspect, is_served, requests_by_operation
 from planc_runtime.engine.recovery.tolerance import FEWEST, Tolerance
 from planc_runtime.engine.state.operation_log import OperationLog

@@ -9,14 +9,11 @@ from itertools import count
 from typing import TypeVar
 
 from planc_runtime.engine.overload.detector import OverloadMonitor
-from planc_runtime.engine.overload.patience import Patience
+from planc_runtime.engine.overload.patience import PATIENCE, SIMULATED_PATIENCE, Patience
 from planc_runtime.results.summary import Reason, ScenarioSummary
 from planc_vocabulary.result_kinds import ResultKind
 
 Problem = TypeVar("Problem")
-
-PATIENCE, _SIMULATED_PATIENCE = 60.0, 120.0
-"""Seconds that outlast the usual leases, circuit breakers and visibility timeouts."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +35,7 @@ class Retries:
 
     @property
     def default(self) -> Schedule:
-        return Schedule(_SIMULATED_PATIENCE if self.is_simulated else PATIENCE)
+        return Schedule(SIMULATED_PATIENCE if self.is_simulated else PATIENCE)
 
     async def lasting(
         self,

@@ -252,4 +252,4 @@ def test_a_system_that_never_serves_again_is_waited_for_once(project: Any) -> No
     )
     summary = project.run(path)
     assert summary.verdict is ScenarioVerdict.INCONCLUSIVE, summary.because
-    assert 15 < summary.duration < 2 * 15
+    assert 60 < summary.duration < 60 + 15
