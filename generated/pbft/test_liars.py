@@ -260,6 +260,24 @@ async def test_two_equivocating_replicas_of_four_break_agreement(
     # facts: check, expectation
     await s.expect(contradictions != [])
 
+    # > heal
+    await s.do(planc.heal())
+
+    # > run entries for 2s
+    # facts: workload=entries
+    async with s.run(entries, seconds=2.0):
+        pass
+
+    # > expect availability on entries after heal < 100%
+    # facts: expectation, measure=availability
+    await s.expect(
+        planc.availability(
+            on=entries,
+            window=planc.after_heal(),
+        )
+        < planc.quantity("100%"),
+    )
+
 
 # > scenario "two replicas of four that send the same false reply deceive...
 @planc.scenario(
@@ -287,6 +305,21 @@ async def test_two_replicas_of_four_that_send_the_same_false_reply_deceive(
     # > expect history is not linearizable
     # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_not("linearizable"))
+
+    # > run entries for 2s
+    # facts: workload=entries
+    async with s.run(entries, seconds=2.0):
+        pass
+
+    # > expect availability on entries after heal < 100%
+    # facts: expectation, measure=availability
+    await s.expect(
+        planc.availability(
+            on=entries,
+            window=planc.after_heal(),
+        )
+        < planc.quantity("100%"),
+    )
 
 
 # > scenario "one replica of four that sends false replies has no effect" {
