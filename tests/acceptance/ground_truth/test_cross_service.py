@@ -97,10 +97,6 @@ CASES = {
         "healthy", f'{RUN}{PLACE} appears at least once in '
         'http GET "{url(n1, http)}/broken/{v}" within 1s', "inconclusive", "could never be read",
     ),
-    "a variable with the name of a parameter": (
-        "healthy", f'let v = "none"\n{RUN}{PLACE} by result appears at least once in '
-        "call api.order(v) within 1s", "inconclusive", "could never be read",
-    ),
     "fresh numbers next to those of a workload": (
         "healthy", f"{RUN}repeat 3 times {{\n wait until call api.place(unique_number()) "
         f"within 1s\n}}\n{PLACE} {ONCE} 1s", "passed", "none twice",

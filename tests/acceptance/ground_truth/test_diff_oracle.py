@@ -68,7 +68,7 @@ GROUPS = {
     "moment of the fault": Group(
         "run traffic for 4s { at $x crash n1 for 2s }\n expect availability >= 60%",
         ("1s", "3500ms"),
-        "errors",
+        "starts_slowly",
     ),
     "rate": Group(
         f"{RESTARTED} run traffic for 3s at $x\n expect goodput >= 18/s",

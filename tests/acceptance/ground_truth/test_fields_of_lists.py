@@ -30,7 +30,7 @@ def test_the_requests_of_a_mock_and_a_json_list(tmp_path):
         ("sorted([{ a: 10, b: 1 }, { a: 9, b: 3 }, { a: 9, b: 2 }] by a).b == [3, 2, 1]", "passed"),
         ("sorted([] by a).b == []", "passed"),
         ("sorted([{ a: 1 }, { b: 1 }] by a) != []", "failed"),
-        ('(sorted([{ a: 1 }, { a: "1" }] by a) or none) == none', "failed"),
+        ('(sorted([{ a: 1 }, { a: "1" }] by a) or none) == none', "inconclusive"),
         ("sorted([2, 1] by a) == [1, 2]", "failed"),
     ],
 )

@@ -271,7 +271,8 @@ def test_localhost_never_leads_to_a_server_of_the_developer(root, place):
         own.setblocking(False)
         with pytest.raises(BlockingIOError):
             own.accept()
-    assert ("1 passed" if place == "redirect" else "that port is in use") in output, output
+    wanted = "1 passed" if place == "redirect" else "that port is in use"
+    assert wanted in " ".join(output.split()), output
 
 
 def test_a_copy_gets_the_outputs_of_a_build_and_is_measured(root):

@@ -221,7 +221,7 @@ def test_a_corpus_sums_all_hunts_in_its_folder(tmp_path: Path) -> None:
 
 def test_a_service_tolerates_its_tested_faults_and_related_ones() -> None:
     assert "restart" in tolerated("crash").kinds
-    assert "crash" not in tolerated("pause").kinds
+    assert "crash" in tolerated("pause").kinds
     assert "lose_unsynced" not in tolerated("crash").kinds
     assert {"crash", "partition"} <= tolerated().kinds
 

@@ -82,8 +82,8 @@ def test_link_faults_extend_to_later_clients(project: Any, fault: str, reached: 
         "end",
     ]
     assert summary.faults[0].healed
-    history = (project.folder / "history.jsonl").read_text()
-    assert ('"ok"' in history) == reached
+    history = map(json.loads, (project.folder / "history.jsonl").read_text().splitlines())
+    assert any(each["outcome"] == "ok" for each in history if each["workload"]) == reached
     assert ("; later: " in summary.faults[0].proof) != reached
 
 

@@ -104,7 +104,9 @@ class Recorder:
             self._events.add(kind, **fields)
         if kind == "step":
             self.notes.step_starts = self.notes.step_starts[1], self._events.now()
-        self.has_failed_since_fault &= kind != "fault"
+        if kind == "fault":
+            self.has_failed_since_fault = False
+            self.notes.results_before.setdefault(fields["line"], len(self.summary.expectations))
         if kind in ("fault", "mark"):
             self.window_boundary.notify_all()
 

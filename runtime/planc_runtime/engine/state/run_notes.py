@@ -69,6 +69,8 @@ class RunNotes:
     ending_error: EndingError | None = None
     is_partial: bool = False
     """True if a stress run has left something to the declared run."""
+    results_before: dict[str, int] = field(default_factory=dict)
+    """How many results preceded the first fault of each line. Virtual time cannot order them."""
     has_added_clients: bool = False
     """True if a stress run has sent some load with more clients than the plan has."""
     turned_away: int = 0

@@ -119,7 +119,7 @@ class ScenarioOutcome:
             return ending
         from planc_runtime.engine.verdicts.unapplied_faults import doubt_later_failures
 
-        doubted = doubt_later_failures(summary, missed, self.recorder.notes.claims)
+        doubted = doubt_later_failures(summary, missed, self.recorder.notes)
         # Only the step that has ended the run has no time.
         steps = [each for each in doubted if each.at is None]
         if ending is not Ending.FAILED_STEP or not steps:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from planc_runtime.history.history import History
-from planc_runtime.history.operation import Outcome
+from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.windows import Timeline
 
 CLAIMS_OUTAGE = "claims_outage"
@@ -22,6 +22,12 @@ def as_if_recovered(history: History, timeline: Timeline) -> History | None:
     healed = max(ends, default=None)
     if healed is None or all(o.served or o.invoked < healed for o in history):
         return None
-    return History(
-        [o if o.invoked < healed else replace(o, outcome=Outcome.OK, error=None) for o in history]
-    )
+    return History([o if o.invoked < healed else _as_served(o, timeline.end) for o in history])
+
+
+def _as_served(operation: Operation, end: float) -> Operation:
+    """A timeout may outlast the load, and a measure needs a response inside its window."""
+    completed = operation.completed
+    if completed is not None:
+        completed = max(operation.invoked, min(completed, end))
+    return replace(operation, outcome=Outcome.OK, error=None, completed=completed)
