@@ -103,10 +103,9 @@ def test_each_run_sends_the_declared_number_and_mix(tmp_path, seed):
     declared = {"write": writes, "read": 5 * rate - writes}
     assert [Counter(each[: 5 * rate]) for each in kinds] == [declared] * 2
     rest = Counter(kind for each in kinds for kind in each[5 * rate :])
-    assert rest == {
-        "write": added["probe write"],
-        "read": added["probe read"] + added["final read"],
-    }
+    known = Counter(write=added["probe write"], read=added["probe read"] + added["final read"])
+    assert known <= rest
+    assert (rest - known).total() == added["recovery probe"]
 
 
 @pytest.mark.parametrize("share", [20, 50])
