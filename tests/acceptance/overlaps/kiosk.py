@@ -145,6 +145,8 @@ if ROLE == "till":
 if ROLE == "worker":
     work()
 if ROLE == "api":
+    if "restarts-slowly" in MODE and os.path.exists("kiosk.db"):
+        time.sleep(1)
     with transaction() as database:
         database.executescript(SCHEMA)
 ThreadingHTTPServer(("", 8000 if ROLE == "proxy" else 9000), Handler).serve_forever()

@@ -74,7 +74,7 @@ def run(folder, mode, calls, *lines, worker="", only=None):
 
 
 def test_a_server_without_a_declared_port_is_crashed_between_its_commits(tmp_path):
-    summary = run(tmp_path, "commits-twice", ["transfer"], only="kiosk.transfer")
+    summary = run(tmp_path, "commits-twice restarts-slowly", ["transfer"], only="kiosk.transfer")
 
     assert findings(summary) == ['lost-amount by kiosk.transfer in "accounts"']
 

@@ -129,9 +129,12 @@ class Interruptions:
         await self._runner.sender.close()
 
     async def attempt(self, trial: Trial) -> list[Alarm]:
+        judged = len(self._remainders)
         try:
             alarms = await self._interrupt(trial)
         except Void:
+            # Nothing has judged this trial's remainder, so its repetition must not be skipped.
+            del self._remainders[judged:]
             if self._is_needed(trial):
                 self._tally.missed_interruptions.add((self._entry, trial.method))
             raise
