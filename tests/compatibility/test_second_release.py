@@ -34,6 +34,8 @@ def test_plans_give_the_same_verdicts(project):
 
     expected = {(plan, test): stored[plan][test] for plan in stored for test in stored[plan]}
     expected = {key: verdict for key, verdict in expected.items() if key[0] != "acme/register"}
+    # That release skipped what `sim` cannot run. It now runs on `local`.
+    expected |= {key: "passed" for key in expected if key[0] == "sqlite/sqlite"}
     assert verdicts(project / "reports") == expected, done.stdout
 
 

@@ -27,8 +27,9 @@ from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.format_versions import RUN
 
 RELEASES = sorted(Path(__file__).parent.glob("*_release"))
-RETIRED_KEYS = {"version", "seed_notice"}
-"""The version becomes today's. The notice was about the choice among several simulators."""
+RETIRED_KEYS = {"version", "seed_notice", "tree"}
+"""The version becomes today's. The notice was about the choice among several simulators, and
+the git tree served only to merge jobs that have no list of their sources."""
 
 
 def document(path):

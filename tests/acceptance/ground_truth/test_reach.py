@@ -232,12 +232,12 @@ NODES = {
         "on n1 still ends with timeout",
     ),
     "never listens": (
-        "never_listens", PAGES, f"{CRASH}\n {AVAILABLE}", "inconclusive", "was not ready"
+        "never_listens", PAGES, f"{CRASH}\n {AVAILABLE}", "failed", "connection refused"
     ),
     "slow start": ("starts_slowly", PAGES, LATE, "passed", "n1 was asked only after the scenario"),
     "healed by the block": (
         "errors", PAGES, "run traffic for 3s { at 1s crash n1 }\n expect availability >= 95%",
-        "passed", "",
+        "failed", "on n1 still ends with 500",
     ),
     "healthy canary": ("healthy", PAGES, CANARY, "passed", "after its change of version"),
     "broken canary": ("bad_version", PAGES, CANARY, "failed", ""),
