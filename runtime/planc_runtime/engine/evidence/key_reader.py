@@ -222,14 +222,20 @@ class KeyReader:
         # The time to return a write starts when the cluster serves.
         deadline, serves_since = began + retry_for, began
         connection, misses = self._session(), list[_Miss]()
+        accepted, stride = set[type](), 1
         try:
             while now() < min(deadline, serves_since + RECOVERY_TIMEOUT):
-                number += 1
+                number += stride
                 # An interface may accept only strings or only numbers, so the probe alternates.
                 value = f"probe-{number}" if number % 2 else number
                 pair = (PROBE_KEY, value) if write.meaning.in_order else (value, PROBE_KEY)
                 asked, reply = write, await connection.invoke(write.name, pair, Added.PROBE_WRITE)
+                if accepted and type(value) not in accepted and not reply.succeeded:
+                    # The cluster serves, but not this type. Only the other one is sent from now on.
+                    number, stride = number - 1, 2
+                    continue
                 if reply.succeeded:
+                    accepted.add(type(value))
                     asked, is_acknowledged = read, reply.outcome is Outcome.OK
                     reply = await connection.invoke(read.name, (PROBE_KEY,), Added.PROBE_READ)
                     reply = absences.interpreted(self.client, read.name, reply)
