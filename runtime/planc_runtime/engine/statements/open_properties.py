@@ -36,6 +36,8 @@ class _OpenProperty:
     recorded: ExpectationSummary
     judged: int
     """The length of the history that it has been judged on."""
+    faults_at_steps: int
+    """Their number at its line. The call of a later `expect` may trigger another."""
 
     @property
     def is_of_final_state(self) -> bool:
@@ -80,7 +82,8 @@ class OpenProperties:
     ) -> None:
         """Keep open the property whose result has just been recorded."""
         recorded, length = self.recorder.summary.expectations[-1], len(self.oplog.history)
-        self._open.append(_OpenProperty(location, wanted, window, result, recorded, length))
+        faults = len(self.faults.at_steps())
+        self._open.append(_OpenProperty(location, wanted, window, result, recorded, length, faults))
 
     def add_log_check(
         self, location: SourceLocation | None, repeat: Callable[[], Awaitable[Verdict]]
@@ -131,7 +134,8 @@ class OpenProperties:
 
     async def _judge_again(self, each: _OpenProperty, *, only_violations: bool) -> None:
         is_settled = each.result is each.on_violation or each.judged == len(self.oplog.history)
-        if is_settled or not self.recorder.holds(each.recorded):
+        is_overtaken = len(self.faults.at_steps()) > each.faults_at_steps
+        if is_settled or is_overtaken or not self.recorder.holds(each.recorded):
             return
         verdict = await self.judge(each.wanted, each.window, each.result)
         each.judged = len(self.oplog.history)
