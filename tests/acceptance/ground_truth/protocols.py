@@ -12,7 +12,8 @@ from .model import Family
 
 _CLIENT = re.compile(r"client (\w+) over http on port http \{\n(.*?)\n\}", re.S)
 _OPERATION = re.compile(
-    r'(\w+)\(([\w, ]*)\) +[A-Z]+ "/(\w+)(?:/\{(\w+)\})?"(?: json (\{.*?\}))?( returns json\.value)?'
+    r'(\w+)\(([\w, ]*)\) +[A-Z]+ "/(\w+)(?:/\{(\w+)\})?"(?: json (\{.*?\}))?'
+    r'( returns json\.value| returns without\(json\.value, "\w+"\))?'
 )
 _FEED = 'client live over sse on port gossip { feed(k) GET "/{k}" returns text }'
 _FINDS = {"read", "read_all", "dequeue", "delete", "cached", "stored"}
@@ -51,7 +52,8 @@ class Operation:
         return "{str(" + self.request + ")}"
 
     def value(self, expression: str) -> str:
-        return f" returns {expression}" if self.returns or self.name == "job" else ""
+        returns = self.returns or (" returns json.value" if self.name == "job" else "")
+        return returns.replace("json.value", expression)
 
     def enveloped(self, action: str, envelope: str) -> str:
         """Return the operation in a protocol that has no statuses of its own."""
@@ -130,7 +132,7 @@ def through(family: Family, protocol: str) -> Family:
     if protocol in _FEEDS:
         feed = f"client live over {over} on port rpc {{ feed(k) {_FEEDS[protocol]} }}"
         plan = plan.replace(_FEED, feed)
-    source = "\n".join(["from line_client import Client", *classes])
+    source = "\n".join(["from line_client import Client, without", *classes])
     return replace(
         family,
         name=name,
@@ -163,6 +165,6 @@ def _python_class(name: str, operations: str) -> str:
         lines += [
             f"    async def {op.name}(self, {op.arguments}):",
             f"        value = await self.ask({request}, finds={op.name in _FINDS})",
-            f"        return {'value' if op.value('value') else None}",
+            f"        return {op.value('value').removeprefix(' returns ') or None}",
         ]
     return "\n".join(lines)

@@ -79,7 +79,8 @@ def in_hunt(folder: Path) -> TrialResult:
     trial: Any = SimpleNamespace(
         schedule=(), script=None, base=base, reports_rounds=False, episode=None, earlier=()
     )
-    outcome: Any = ScenarioSummary.read(folder)
+    summary = ScenarioSummary.read(folder)
+    outcome: Any = SimpleNamespace(**dict(summary), unavailable=False)
     return read_trial_result(trial, PlanFile(PLAN, Path(PLAN).read_text()), outcome, folder)
 
 

@@ -7,6 +7,8 @@ _OUTAGE = Behaviour(breaks="availability time recovery latency throughput")
 # Which share of the operations a partial outage affects depends on the mix.
 _PARTIAL = Behaviour(breaks="availability recovery", undefined="time latency throughput")
 _WRONG_DATA = "consistency staleness"
+_FORGOTTEN = "availability time recovery latency throughput"
+"""A 404 for an acknowledged key is an error. How many there are depends on the keys and the mix."""
 
 CRASHES = Family(
     "register",
@@ -36,11 +38,11 @@ CRASHES = Family(
             undefined="throughput", unprovable="durability consistency staleness"
         ),
         "not_modified_304": Behaviour(undefined="throughput"),
-        "expires": Behaviour(undefined=f"durability {_WRONG_DATA} throughput"),
+        "expires": Behaviour(undefined=f"durability {_WRONG_DATA} {_FORGOTTEN}"),
         "starts_slowly": Behaviour(undefined="availability latency"),
         "warms_up": Behaviour(undefined="availability latency"),
         "loses_data": Behaviour(breaks="durability consistency", undefined="staleness throughput"),
-        "loses_data_404": Behaviour("durability consistency", undefined="staleness throughput"),
+        "loses_data_404": Behaviour("durability consistency", undefined=f"staleness {_FORGOTTEN}"),
         "loses_recent_writes": Behaviour(breaks="durability", undefined=_WRONG_DATA),
         "loses_old_writes": Behaviour(breaks="durability", undefined=f"{_WRONG_DATA} throughput"),
         "drops_writes": Behaviour(breaks=f"durability {_WRONG_DATA}", undefined="throughput"),

@@ -6,6 +6,10 @@ import json
 from planc_runtime.clients.python import Conflict, Refused
 
 
+def without(rows, field):
+    return [{name: value for name, value in row.items() if name != field} for row in rows]
+
+
 class Client:
     def __init__(self, endpoint):
         self.endpoint = endpoint
