@@ -183,7 +183,7 @@ service consumer { command "python3 worker.py" }
     [
         (BLOCK, {"app", "mailer", "indexer"}),
         (f"expect ready(mailer)\n{BLOCK}", {"app", "mailer"}),
-        ("", {"app"}),
+        ("", {"app", "mailer", "indexer"}),
     ],
 )
 def test_a_block_starts_the_workers_of_its_service(project, planc, steps, clusters):
@@ -246,8 +246,10 @@ def test_a_worker_starts_although_an_unused_service_needs_it(project, planc):
     assert "clusters=[app, mailer, indexer]" in (project / "generated/test_small.py").read_text()
 
 
-@pytest.mark.parametrize(("needed", "warns"), [("index", True), ("admin", False)])
-def test_a_worker_that_needs_the_store_of_another_service_is_named(project, planc, needed, warns):
+@pytest.mark.parametrize(("needed", "is_refused"), [("index", True), ("admin", False)])
+def test_a_worker_that_needs_the_store_of_another_service_is_named(
+    project, planc, needed, is_refused
+):
     clusters = {"index": ["store"], "admin": ["site", "db", "index"]}
     clusters["jobs"] = ["consumer", "db", needed]
     (project / "plans/start.plan").write_text(library_with(clusters))
@@ -259,5 +261,5 @@ def test_a_worker_that_needs_the_store_of_another_service_is_named(project, plan
 
     result = planc("compile")
 
-    assert result.status == 0
-    assert ("does not start `jobs`" in result.out) == warns
+    assert result.status == int(is_refused)
+    assert ("does not start `jobs`" in result.out) == is_refused

@@ -155,7 +155,7 @@ def with_traffic(*settings, at=" at 50/s"):
     ("spelled", "verdicts"),
     [
         (with_traffic(), []),
-        (with_traffic("clients 1", "keys 10 uniform", "mix read 50%, write 50%"), []),
+        (with_traffic("keys 10 uniform", "mix read 50%, write 50%"), []),
         (with_lines(SHORT, ["client kv over http"]), []),
         (with_lines(SHORT, ["client kv over http on port 8000"]), []),
         (with_traffic("rate 50/s", at=""), ["neutral"]),
@@ -168,6 +168,10 @@ def with_traffic(*settings, at=" at 50/s"):
 def test_shortening_a_plan_reports_only_what_it_loses(spelled, verdicts):
     assert changes(spelled, SHORT) == changes(spelled, SHARED) == verdicts
     assert len(changes(SHORT, spelled)) == len(verdicts)
+
+
+def test_one_client_is_weaker_than_the_default_with_its_stress_run():
+    assert changes(SHORT, with_traffic("clients 1")) == ["weaker"]
 
 
 def test_the_first_port_is_not_the_default_port():

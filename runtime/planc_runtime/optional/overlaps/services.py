@@ -111,7 +111,9 @@ class Services:
         """A proxy would refuse the retry of a write, which would hide what the crash has left."""
         deadline = time.monotonic() + _LISTEN_PATIENCE
         for node in (each for each in nodes if each.machine in self._without_declared_port):
-            while node.running and not self.listens(node) and time.monotonic() < deadline:
+            while node.running and not self.listens(node):
+                if time.monotonic() > deadline:
+                    return  # The trial's next call then fails, and is judged.
                 await asyncio.sleep(_LISTEN_POLL)
 
     async def restart_in_order(self, nodes: Collection[ClusterNode]) -> None:
