@@ -44,6 +44,8 @@ def write_plan(kind, bug="", nodes=3):
     edits = {
         r'command "store.*': service,
         r'"/\{TODO\}" on': '"/status" on',
+        # Only the leader of this store answers reads.
+        r" *local_read\(.*\n": "",
         r"\{TODO\}": RESOURCES[kind],
         r"leader when TODO": 'leader when status.state == "Leader"',
         r"absent when TODO": "absent when code == 404",

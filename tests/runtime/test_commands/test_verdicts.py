@@ -14,7 +14,7 @@ from planc_runtime.optional.suites import runner
 pytestmark = pytest.mark.system
 LOAD = "run tests for 400ms { crash db1 }\n"
 HUNTED = "tags hunted\n"
-"""The first line of a body whose plan gets the title of a finding."""
+"""The first line of a body that is judged as a hunt's scenario."""
 HUNT = HUNTED + LOAD
 
 
@@ -25,7 +25,7 @@ def _namespaces():
 
 
 def run(project, command, body="run tests", settings="", **options):
-    text = 'plan "p"\nuse "shop.plan"\nworkload tests on api {{\n'
+    text = 'plan "p"\nuse "shop.plan"\nworkload tests on api {\n'
     text += f'  command "{command}"\n  {settings}\n}}\n'
     return ran(project, f'{text}scenario "s" {{\n{body}\n}}\n', **{"on": "local", **options})[0]
 
