@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass
-from functools import cache
+from functools import cache, cached_property
 
 from planc_vocabulary.operation_verbs import VERBS, canonical_verb
 from planc_vocabulary.parameter_roles import ROLES, implied_role
@@ -24,7 +24,7 @@ GENERATED_ROLES = frozenset({"value", "new"})
 _IGNORED_ROLES = frozenset({"part", "other"})
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Meaning:
     verb: str
     roles: tuple[str, ...]
@@ -48,7 +48,7 @@ class Meaning:
         """
         return self.verb in VERBS and self.order == tuple(range(len(self.roles)))
 
-    @property
+    @cached_property
     def key(self) -> int | None:
         """The index of the key among the client's arguments."""
         return self.roles.index("key") if "key" in self.roles else None
