@@ -30,6 +30,10 @@ CORRECTED = {
     ("faults/tour", "test_clocks_disks_and_names_suffer"): "inconclusive",
     # It expects `fenced` and never sends a write with a token.
     ("guarantees/locks", "test_nobody_gets_a_lease_while_somebody_else_has_it"): "inconclusive",
+    # It skipped what `sim` cannot run, which now runs on `local`.
+    ("guarantees/leaks", "test_neither_memory_nor_files_grow_with_the_visits"): "passed",
+    ("toolbox/toolbox", "test_greeting_costs_neither_memory_nor_files"): "passed",
+    ("toolbox/toolbox", "test_it_greets_by_name"): "passed",
 }
 """The correct verdict of each scenario for which that release gave a wrong one."""
 

@@ -104,14 +104,14 @@ class Recorder:
             self._events.add(kind, **fields)
         if kind == "step":
             self.notes.step_starts = self.notes.step_starts[1], self._events.now()
-        if kind == "fault":
-            self.has_failed_since_fault = False
-            self.notes.results_before.setdefault(fields["line"], len(self.summary.expectations))
+        self.has_failed_since_fault &= kind != "fault"
         if kind in ("fault", "mark"):
             self.window_boundary.notify_all()
 
     def emit_step(self, location: SourceLocation | None, text: str) -> None:
-        self.emit("step", line=str(self.config.line(location)), text=text)
+        line = str(self.config.line(location))
+        self.notes.results_before.setdefault(line, len(self.summary.expectations))
+        self.emit("step", line=line, text=text)
 
     def show_phase(self, phase: Phase, statement: SourceLocation | None = None) -> None:
         if not self.quiet:

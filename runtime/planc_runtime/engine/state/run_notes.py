@@ -70,7 +70,7 @@ class RunNotes:
     is_partial: bool = False
     """True if a stress run has left something to the declared run."""
     results_before: dict[str, int] = field(default_factory=dict)
-    """How many results preceded the first fault of each line. Virtual time cannot order them."""
+    """How many results preceded the first step of each line. Virtual time cannot order them."""
     has_added_clients: bool = False
     """True if a stress run has sent some load with more clients than the plan has."""
     turned_away: int = 0

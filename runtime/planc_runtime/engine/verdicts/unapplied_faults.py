@@ -30,7 +30,7 @@ def doubt_later_failures(
     skipped = (each for each in missed if each.hold is InjectionStatus.SKIPPED)
     if (fault := min(skipped, key=lambda each: each.start, default=None)) is None:
         return []
-    skipped_at = fault.start, notes.results_before[fault.line]
+    skipped_at = fault.start, notes.results_before.get(fault.line, 0)
     doubted = [
         each
         for number, each in enumerate(summary.expectations)

@@ -21,6 +21,7 @@ class Unreached(Interruptions):
         finder = Stub(periodic_writes=Stub(idle={Kind("web", TIMER)}))
         self._runner = Stub(session=Stub(ledger=ledger, job_finder=finder))
         self._entry, self._tally = "pay", Tally()
+        self._remainders = []
 
     async def _interrupt(self, trial: Trial):
         raise Void
