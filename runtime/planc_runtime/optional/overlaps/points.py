@@ -93,12 +93,17 @@ def _distinct_holds(points: Sequence[Point], own: Entry, other: Entry) -> list[t
     last_change = max((e.statement.time for e in points if _stores(e.statement)), default=0.0)
     best: dict[int, tuple[Tier, Point]] = {}
     conflicts, committed, has_read = 0, 0, False
+    last_read: Point | None = None
     for point, following in pairwise(points):
         this, coming = point.statement, following.statement
         is_conflict = mentions(this, contested | seen if this.changes else contested)
         conflicts += is_conflict or (this.commits and conflicts > committed)
         committed = conflicts if this.commits else committed
         has_read |= not (this.changes and this.sql) and mentions(this, changed)
+        if _stores(this):
+            last_read = None
+        elif is_conflict and this.sql:
+            last_read = point
         if this.is_embedded and this.commits:
             continue
         reads_again = conflicts and mentions(coming, changed) and coming.time < last_change
@@ -111,8 +116,16 @@ def _distinct_holds(points: Sequence[Point], own: Entry, other: Entry) -> list[t
         else:
             continue
         if conflicts not in best or tier <= best[conflicts][0]:
-            best[conflicts] = tier, point
+            best[conflicts] = tier, _countable(point, last_read if coming.changes else None)
     return list(best.values())
+
+
+def _countable(point: Point, last_read: Point | None) -> Point:
+    """Prefer a read to the start of the next connection, whose `SET` any timer may send too."""
+    own = point.statement
+    if last_read is None or own.is_embedded:
+        return point
+    return point if last_read.statement.connection == own.connection else last_read
 
 
 def commits_of_records(points: Sequence[Point], entry: Entry) -> Iterator[Point]:
