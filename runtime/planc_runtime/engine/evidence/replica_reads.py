@@ -75,6 +75,7 @@ class ReplicaReads:
         await run_concurrently(self._await_copy(node, reference) for node in nodes)
         for node in (each for each in nodes if self._is_replaced_primary(each, reference)):
             del self._answers[node]
+            self.reader.oplog.replaced_primaries.add((self.reader.cluster_tag.name, node))
             self._report.remarks.append(
                 f"the data of {self._name(node)} was not checked, because another node has taken "
                 "over, and it has not rejoined"
