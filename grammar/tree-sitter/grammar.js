@@ -78,7 +78,7 @@ module.exports = grammar({
 
     texts: $ => list($.text),
 
-    let: $ => seq('let', $.name, '=', choice($._expr, $._call)),
+    let: $ => seq('let', $.name, '=', choice($._expr, $._asking)),
 
     allow: $ => seq('allow', $.id, $.text),
 
@@ -479,7 +479,7 @@ module.exports = grammar({
 
     flow_when: $ => seq('when', $._expr, $.flow_block, optional(seq('else', $.flow_block))),
 
-    flow_for: $ => seq('for', $.name, 'in', $._expr, $.flow_block),
+    flow_for: $ => seq('for', $._pattern, 'in', $._expr, $.flow_block),
 
     flow_repeat: $ => seq('repeat', $._expr, 'times', $.flow_block),
 
@@ -712,7 +712,7 @@ module.exports = grammar({
 
     scenario: $ => seq('scenario', $.text, repeat($.for_each), '{', items($, $._scenario_item), '}'),
 
-    for_each: $ => seq('for', $.name, 'in', $._expr),
+    for_each: $ => seq('for', $._pattern, 'in', $._expr),
 
     _scenario_item: $ => choice(
       $.ids_covers,
@@ -820,25 +820,25 @@ module.exports = grammar({
 
     repeat_every: $ => seq('repeat', 'every', $._expr, $.block),
 
-    for_loop: $ => seq('for', $.name, 'in', $._expr, $.block),
+    for_loop: $ => seq('for', $._pattern, 'in', $._expr, $.block),
 
     when: $ => seq('when', $._expr, $.block, optional(seq('else', $.block))),
 
     repeat_together: $ => seq('repeat', $._expr, 'times', 'together', $.block),
 
-    for_together: $ => seq('for', $.name, 'in', $._expr, 'together', $.block),
+    for_together: $ => seq('for', $._pattern, 'in', $._expr, 'together', $.block),
 
-    assign: $ => seq('set', $.name, '=', choice($._expr, $._call)),
+    assign: $ => seq('set', $.name, '=', choice($._expr, $._asking)),
 
     repeat_until: $ => seq('repeat', 'until', $._observed, 'within', $._expr, $.block),
 
-    find_largest: $ => seq('for', $.name, 'in', $._expr, 'find', 'largest', $.block),
+    find_largest: $ => seq('for', $._pattern, 'in', $._expr, 'find', 'largest', $.block),
 
-    for_like: $ => seq('for', $.name, 'in', $._expr, 'values', 'like', $._expr, $.block),
+    for_like: $ => seq('for', $._pattern, 'in', $._expr, 'values', 'like', $._expr, $.block),
 
-    for_unlike: $ => seq('for', $.name, 'in', $._expr, 'values', 'unlike', $._expr, $.block),
+    for_unlike: $ => seq('for', $._pattern, 'in', $._expr, 'values', 'unlike', $._expr, $.block),
 
-    for_python: $ => seq('for', $.name, 'in', $._expr, 'values', 'from', 'python', $.text, $.block),
+    for_python: $ => seq('for', $._pattern, 'in', $._expr, 'values', 'from', 'python', $.text, $.block),
 
     pick_one: $ => seq('pick', 'one', '{', items($, $.weighted), '}'),
 
@@ -1008,7 +1008,6 @@ module.exports = grammar({
     _observed: $ => choice(
       $._expr,
       $._ending,
-      $.python_call,
     ),
 
     _ending: $ => choice(
@@ -1293,7 +1292,7 @@ module.exports = grammar({
 
     expect_schema: $ => seq($._range, 'matches', 'schema', $._expr),
 
-    expect_python: $ => seq('python', $.text, optional(seq('(', optional($.arguments), ')'))),
+    expect_python: $ => seq('python', $.text),
 
     expect_levels_off: $ => seq($._expr, 'levels', 'off'),
 
@@ -1482,10 +1481,13 @@ module.exports = grammar({
 
     _expr: $ => choice(
       $.conditional,
+      $.trailing_conditional,
       $._or_test,
     ),
 
     conditional: $ => seq('if', $._expr, 'then', $._expr, 'else', $._expr),
+
+    trailing_conditional: $ => seq($._or_test, 'if', $._or_test, 'else', $._expr),
 
     _or_test: $ => choice(
       $._and_test,
@@ -1510,13 +1512,10 @@ module.exports = grammar({
 
     _comparison: $ => choice(
       $._range,
-      alias($._binary_comparison, $.binary),
-      $.negated_search,
+      $.comparisons,
     ),
 
-    _binary_comparison: $ => seq($._range, choice($.comparison, 'in', 'contains', 'matches'), $._range),
-
-    negated_search: $ => seq($._range, 'not', choice('in', 'contains', 'matches'), $._range),
+    comparisons: $ => seq($._range, repeat1(seq(choice($.comparison, seq(optional('not'), choice('in', 'contains', 'matches', $.affix))), $._range))),
 
     _range: $ => choice(
       $._sum,
@@ -1540,37 +1539,54 @@ module.exports = grammar({
       alias($._binary_product, $.binary),
     ),
 
-    _binary_product: $ => seq($._product, choice('*', '/'), $._signed),
+    _binary_product: $ => seq($._product, choice('*', '/', '//', '%'), $._signed),
 
     _signed: $ => choice(
       $._postfix,
+      alias($._binary_signed, $.binary),
       alias($._unary_signed, $.unary),
       $._target_set,
     ),
+
+    _binary_signed: $ => seq($._postfix, '**', $._signed),
 
     _unary_signed: $ => seq('-', $._signed),
 
     _postfix: $ => choice(
       $._atom,
       alias($._attribute_postfix, $.attribute),
-      $.index,
-      $.function_call,
-      $.function_call_by,
-      $.any_call,
-      $.all_call,
+      alias($._index_postfix, $.index),
+      $.slice,
+      alias($._function_call_postfix, $.function_call),
+      $.quantifier_call,
+      $.python_call,
     ),
 
     _attribute_postfix: $ => seq($._postfix, '.', $.name),
 
-    index: $ => seq($._postfix, '[', $._expr, ']'),
+    _index_postfix: $ => seq($._postfix, '[', $._expr, ']'),
 
-    function_call: $ => seq($._postfix, '(', optional($.arguments), ')'),
+    slice: $ => seq($._postfix, '[', optional($._expr), ':', optional($._expr), optional(seq(':', optional($._expr))), ']'),
 
-    function_call_by: $ => seq($._postfix, '(', $._expr, 'by', $.name, ')'),
+    _function_call_postfix: $ => seq($._postfix, '(', optional($.arguments), optional(seq('by', $.name)), ')'),
 
-    any_call: $ => seq('any', '(', optional($.arguments), ')'),
+    quantifier_call: $ => seq(choice('any', 'all'), '(', optional($.arguments), ')'),
 
-    all_call: $ => seq('all', '(', optional($.arguments), ')'),
+    comprehension: $ => seq($._expr, repeat1($.loop)),
+
+    loop: $ => seq('for', $._pattern, 'in', $._or_test, repeat(seq('if', $._or_test))),
+
+    _pattern: $ => choice(
+      $._pattern_part,
+      $.unpacking,
+    ),
+
+    unpacking: $ => seq($._pattern_part, repeat1(seq(',', $._pattern_part))),
+
+    _pattern_part: $ => choice(
+      $.name,
+      seq('(', $._pattern, ')'),
+    ),
 
     _atom: $ => choice(
       $.number,
@@ -1585,6 +1601,9 @@ module.exports = grammar({
       $.list,
       $.record,
       seq('(', $._expr, ')'),
+      $.tuple_of,
+      seq('(', $.comprehension, ')'),
+      $.list_comprehension,
     ),
 
     true: $ => 'true',
@@ -1595,13 +1614,42 @@ module.exports = grammar({
 
     others: $ => 'others',
 
+    tuple_of: $ => seq('(', $._expr, ',', optional(seq(list($._expr), optional(','))), ')'),
+
+    list_comprehension: $ => seq('[', $.comprehension, ']'),
+
     list: $ => seq('[', optional(seq(list($._expr), optional(','))), ']'),
 
-    record: $ => seq('{', optional(seq(list($.field), optional(','))), '}'),
+    record: $ => seq('{', optional(choice(seq(list($.field), optional(',')), seq($.field, repeat1($.loop)))), '}'),
 
-    field: $ => seq(choice($.name, $.text), ':', $._expr),
+    field: $ => seq($._key, ':', $._expr),
 
-    arguments: $ => seq(list($._expr), optional(',')),
+    _key: $ => choice(
+      $.name,
+      $.text,
+      alias($._attribute_key, $.attribute),
+      alias($._index_key, $.index),
+      alias($._function_call_key, $.function_call),
+      seq('(', $._expr, ')'),
+    ),
+
+    _attribute_key: $ => seq($._key, '.', $.name),
+
+    _index_key: $ => seq($._key, '[', $._expr, ']'),
+
+    _function_call_key: $ => seq($._key, '(', optional($.arguments), ')'),
+
+    arguments: $ => choice(
+      seq(list($._argument), optional(',')),
+      $.comprehension,
+    ),
+
+    _argument: $ => choice(
+      $._expr,
+      $.named_argument,
+    ),
+
+    named_argument: $ => seq(choice($.name, $.soft_name), '=', $._expr),
 
     parameters: $ => list($.name),
 
@@ -1674,6 +1722,8 @@ module.exports = grammar({
     number: $ => /\d[\d_]*(\.\d+)?/,
 
     comparison: $ => choice('==', '!=', '<=', '>=', '<', '>'),
+
+    affix: $ => token(seq(choice('starts', 'ends'), /[ \t]+/, 'with')),
 
     text: $ => choice(
       seq('"', inside($, $.content, '"')),

@@ -57,6 +57,9 @@ _MARK_FOLLOWS = re.compile(r'[ \t]*"|[ \t]+(?!(?:and|or|in|contains|matches)(?![
 """What distinguishes the mark of a row from a cell that begins with the name `tags` or `xfail`."""
 _COUNT_ENDS = re.compile(r"[ \t]*(?:times[ \t]*\{|[+*/.]|-[ \t])")
 """What distinguishes `repeat until times { }`, with a variable named `until`, from a condition."""
+_VALUE_FOLLOWS = re.compile(r"[ \t]*=(?!=)")
+"""What distinguishes the name of an argument, as in `f(all = true)`, from a keyword."""
+_AFFIX = re.compile(_PATTERNS["AFFIX"])
 _DASHED = re.compile(_PATTERNS["DASHED"])
 _REQUIREMENT = re.compile(rf"[ \t]*({REQUIREMENT_ID})")
 _LINE_BREAK = re.compile(r"\s*")
@@ -82,7 +85,7 @@ _MAX_DEPTH = 32
 _LONG = 150
 """A statement with fewer characters cannot exceed the tree depth limit."""
 
-_FOREIGN_OPERATORS = r"&&|\|\||===|!==|=>|:=|//|/\*|\+\+|--|\*\*"
+_FOREIGN_OPERATORS = r"&&|\|\||===|!==|=>|:=|/\*|\+\+|--"
 _OTHER_SYMBOLS = r"[^\x00-\x7f“”„«»‘’]\w*|'[^'\n]*'?|`[^`\n]*`?|."
 
 
@@ -193,7 +196,9 @@ class Lexer:
     def _word(self, match: re.Match[str], row: Row) -> str:
         start, end = match.span("NAME")
         kind = LITERALS.get(self.text[start:end], "NAME")
-        if kind in _NAMES_WHEN_CALLED and self.text.startswith(("(", "."), end) and "NAME" in row:
+        if "AFFIX" in row and (affix := _AFFIX.match(self.text, start, self.limit)):
+            kind, end = "AFFIX", affix.end()
+        elif kind in _NAMES_WHEN_CALLED and self.text.startswith(("(", "."), end) and "NAME" in row:
             kind = "NAME"
         elif kind == "WITHIN" and self.kind == "UNTIL":
             kind = kind if kind in row and _DEADLINE_FOLLOWS.match(self.text, end) else "NAME"
@@ -209,6 +214,8 @@ class Lexer:
 
     def _is_used_as_name(self, kind: str, end: int, row: Row) -> bool:
         """Return whether a keyword is a name here, which the text after it decides."""
+        if self.kind in ("LPAR", "COMMA") and _VALUE_FOLLOWS.match(self.text, end):
+            return bool(self.brackets) and self.brackets[-1][0] == "LPAR"
         if kind in ("STEPS", "AFTER") and self.kind in ("_NL", "LBRACE") and "TOGETHER" in row:
             return not _OPERAND_FOLLOWS.match(self.text, end)
         if kind in ("TAGS", "XFAIL") and self.kind == "BAR":
@@ -234,6 +241,8 @@ class Lexer:
         kind = LITERALS[symbol]
         if kind == "LBRACE" and kind not in row:
             kind = "_RECORD"
+        elif kind in ("FLOOR", "MODULO", "POWER") and kind not in row:
+            kind = BAD
         if kind in ("LBRACE", "_RECORD", "LPAR", "LSQB"):
             self.brackets.append((kind, start))
             if len(self.brackets) > _MAX_DEPTH:

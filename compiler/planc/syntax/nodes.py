@@ -54,6 +54,12 @@ class Name(Node):
     id: str
 
 
+class Unpacking(Name):
+    """`name, content` after `for`. Its `id` is that text, which names the whole item."""
+
+    parts: tuple[Name, ...]
+
+
 class Attribute(Node):
     value: Expr
     name: str
@@ -62,6 +68,27 @@ class Attribute(Node):
 class Index(Node):
     value: Expr
     index: Expr
+
+
+class Slice(Node):
+    value: Expr
+    start: Expr | None
+    stop: Expr | None
+    step: Expr | None
+
+
+class NamedArgument(Node):
+    """`priority = 10` among the arguments of a call."""
+
+    name: str
+    value: Expr
+
+
+class PythonCall(Node):
+    """`python "module:name"(arguments)`. `arguments` is None if there are no parentheses."""
+
+    reference: Text
+    arguments: tuple[Expr, ...] | None = None
 
 
 class Call(Node):
@@ -104,11 +131,34 @@ class Unary(Node):
 
 
 class Binary(Node):
-    """`op` is one of + - * / == != < <= > >= and or in contains matches."""
+    """`op` is the operator as it is written, such as `+`, `in` or `starts with`."""
 
     op: str
     left: Expr
     right: Expr
+
+
+class Chain(Node):
+    """`a <= b < c`. An operator may start with "not "."""
+
+    operands: tuple[Expr, ...]
+    ops: tuple[str, ...]
+
+
+class Loop(Node):
+    """`for NAME in VALUES if CONDITION`, in a comprehension."""
+
+    name: Name
+    values: Expr
+    conditions: tuple[Expr, ...]
+
+
+class Comprehension(Node):
+    """`[ITEM for ...]`, or `{ KEY: ITEM for ... }`."""
+
+    item: Expr
+    loops: tuple[Loop, ...]
+    key: Expr | None = None
 
 
 class Conditional(Node):
@@ -159,7 +209,7 @@ class Measure(Node):
 Expr = (
     Number | Quantity | Text | PeersText | Bool | NoneLiteral | Name | Attribute | Index | Call
     | ListLiteral | Record | Range | Spread | Unary | Binary | Conditional | AnyOf | EachOf
-    | AllOf | ZoneOf | Others | Measure
+    | AllOf | ZoneOf | Others | Measure | Slice | NamedArgument | PythonCall | Chain | Comprehension
 )  # fmt: skip
 
 # --- calls --------------------------------------------------------------------------------------
@@ -213,13 +263,6 @@ class ExecCall(Node):
     form: ClassVar[str] = "exec"
     command: Text
     on: Expr | None = None
-
-
-class PythonCall(Node):
-    """`python "module:name"(arguments)`. `arguments` is None if there are no parentheses."""
-
-    reference: Text
-    arguments: tuple[Expr, ...] | None = None
 
 
 class GrpcCall(Node):

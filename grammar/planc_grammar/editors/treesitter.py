@@ -38,6 +38,7 @@ _TERMINALS = {
     "PERCENTILE": "$.percentile",
     "TEXT": "$.text",
     "COMPARE": "$.comparison",
+    "AFFIX": "$.affix",
     "_NL": "$._newline",
     "_ROW": "$._row",
     "_RECORD": "'{'",
@@ -93,6 +94,8 @@ _TAIL = """
     number: $ => /\\d[\\d_]*(\\.\\d+)?/,
 
     comparison: $ => choice('==', '!=', '<=', '>=', '<', '>'),
+
+    affix: $ => token(seq(choice('starts', 'ends'), /[ \\t]+/, 'with')),
 
     text: $ => choice(
       seq('"', inside($, $.content, '"')),
@@ -271,7 +274,8 @@ _QUERIES = """
 (percentile) @number
 [(true) (false) (none) (others)] @constant.builtin
 (comparison) @operator
-["=" "->" "+" "-" "*" "/" ".." "+/-" "|"] @operator
+(affix) @keyword.operator
+["=" "->" "+" "-" "*" "/" "//" "%" "**" ".." "+/-" "|"] @operator
 ["," ";" ":" "."] @punctuation.delimiter
 ["(" ")" "[" "]" "{" "}"] @punctuation.bracket
 [(id) (requirement_id)] @constant

@@ -18,7 +18,8 @@
 (percentile) @number
 [(true) (false) (none) (others)] @constant.builtin
 (comparison) @operator
-["=" "->" "+" "-" "*" "/" ".." "+/-" "|"] @operator
+(affix) @keyword.operator
+["=" "->" "+" "-" "*" "/" "//" "%" "**" ".." "+/-" "|"] @operator
 ["," ";" ":" "."] @punctuation.delimiter
 ["(" ")" "[" "]" "{" "}"] @punctuation.bracket
 [(id) (requirement_id)] @constant

@@ -58,8 +58,6 @@ CHECKS = [
     ("call api.get(?) has code is 4xx", "call api.get(?) has code in 400..499", "499", "500"),
     ('expect r.text does not contain "?"', 'expect r.text not contains "?"', "z#", "body"),
     ('expect r.headers has "?"', 'expect r.headers contains "?"', "X-Cache", "X-Other"),
-    ('expect "?" starts with "a.b"', r'expect "?" matches "^a\\.b"', "a.bc", "axb a.b"),
-    ('expect "?" ends with "(b)"', r'expect "?" matches "\\(b\\)\\Z"', "a(b)", r"(b)\n"),
     ('expect no log line contains "?.b"', r'expect no log line matches "?\\.b"', "serv", "a"),
     ("set x += 2\nexpect x == ?", "set x = x + 2\nexpect x == ?", "3", "2"),
     ("x -= r\nexpect x == ?", "set x = x - r\nexpect x == ?", "0", "1"),
@@ -128,8 +126,6 @@ def test_the_tree_and_the_formatted_text_are_those_of_the_standard_form():
         "expect call api.get(200) fails with 401\n or 403",
         "let y = call api.get(200) succeeds",
         "expect r.a + r.b is empty",
-        'expect r.text starts with "{x}"',
-        'expect r.text starts with "a" + "b"',
         "set x -= 1 + 2",
         "kill n1 now",
         'sleep 1s "',
@@ -141,7 +137,6 @@ def test_a_line_that_needs_a_guess_stays_an_error(line):
 
 def test_strings_and_comments_are_left_alone():
     kept = ('"""\nsleep 1s\n"""', '"{{ kill n1 }} is between 1 and 2 and"', "# { sleep 1s }")
-    text = format_source(plan_with(f'mark {kept[0]}\nexpect {kept[1]} starts with "a" {kept[2]}'))
 
     assert [each for each in kept if each not in text] == []
 

@@ -34,9 +34,10 @@ _ITEM_LISTS = ("body", "loops")
 _ESCAPES = {"\\": "\\\\", '"': '\\"', "{": "{{", "}": "}}", "\n": "\\n", "\t": "\\t"}
 _FOREIGN_IN_PATH = re.compile(r"[$#<]|\{\{|(?<=[/=]):|%(?=[sd]|$)|(?<=^/)/")
 """The parser takes `$top` or `/:id` for another tool's parameter, and `//a` for a host."""
-_IF, _OR, _AND, _NOT, _COMPARISON, _RANGE, _SUM, _PRODUCT, _SIGN, _TARGET, _ATOM = range(11)
+_IF, _OR, _AND, _NOT, _COMPARISON, _RANGE, _SUM, _PRODUCT, _SIGN, _POWER, _TARGET, _ATOM = range(12)
 """The precedences of the grammar's expressions, from the loosest."""
-_BINARY = {"or": _OR, "and": _AND, "+": _SUM, "-": _SUM, "*": _PRODUCT, "/": _PRODUCT}
+_BINARY = {"or": _OR, "and": _AND, "+": _SUM, "-": _SUM, "**": _POWER}
+_BINARY |= dict.fromkeys(("*", "/", "//", "%"), _PRODUCT)
 
 
 class SyntaxPrinter:
@@ -95,7 +96,7 @@ class SyntaxPrinter:
             yield old.span.start, old.span.end, self._operand(new, needed)
         else:
             for old_item, new_item in zip(old, new, strict=True):
-                yield from self._replacements(old_item, new_item)
+                yield from self._replacements(old_item, new_item, needed)
 
     def _operand(self, node: n.Node, needed: int) -> str:
         return f"({self.text(node)})" if _precedence(node) < needed else self.text(node)
@@ -273,6 +274,8 @@ def _precedence(node: n.Node) -> int:
             return _BINARY.get(op, _COMPARISON)
         case n.Unary(op=op):
             return _NOT if op == "not" else _SIGN
+        case n.Chain():
+            return _COMPARISON
         case n.Range() | n.Spread():
             return _RANGE
         case n.AnyOf() | n.AllOf() | n.EachOf() | n.ZoneOf():
@@ -284,13 +287,15 @@ def _needed_precedence(parent: n.Node, field: str) -> int:
     """Return the loosest expression that a field holds without parentheses: a sum in `a + b..c`."""
     own = _precedence(parent)
     match parent, field:
-        case n.Attribute() | n.Index(), "value":
+        case (n.Attribute() | n.Index() | n.Slice(), "value") | (n.Binary(op="**"), "left"):
             return _ATOM
+        case n.Loop(), _:
+            return _OR
         case n.Binary(), "left" if own != _COMPARISON:
             return own
         case n.Unary(op="not"), _:
             return own
-        case n.Binary() | n.Unary() | n.Range() | n.Spread(), _:
+        case n.Binary() | n.Chain() | n.Unary() | n.Range() | n.Spread(), _:
             return own + 1
     return _TARGET if own == _TARGET else _IF
 

@@ -17,7 +17,6 @@ from planc_vocabulary.multiplicities import NEVER
 
 
 class Expectations(Faults):
-    expect_condition = node(n.ExpectCondition)
     expect_ending = node(n.ExpectCondition)
     expect_transitions = node(n.ExpectTransitions)
     exactly_once = constant("exactly once")
@@ -125,8 +124,14 @@ class Expectations(Faults):
     def expect_schema(self, span: Span, children: Children) -> n.ExpectSchema:
         return n.ExpectSchema(span, children[0], children[2])
 
+    def expect_condition(self, span: Span, children: Children) -> n.Expectation:
+        condition, window = children
+        if isinstance(condition, n.PythonCall) and window is None:
+            return n.ExpectPython(span, condition)
+        return n.ExpectCondition(span, condition, window)
+
     def expect_python(self, span: Span, children: Children) -> n.ExpectPython:
-        return n.ExpectPython(span, n.PythonCall(span, children[0], children[1]))
+        return n.ExpectPython(span, n.PythonCall(span, children[0], None))
 
     def measure(self, span: Span, children: Children) -> n.Measure:
         (name, stat, target, *metric), of, workload = children

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import groupby
 from typing import Any
 
 from planc.diagnostics.diagnostic import Related
@@ -205,12 +206,28 @@ class Expressions(BuilderBase):
     spread = node(n.Spread)
     unary = node(n.Unary)
     conditional = node(n.Conditional)
+    slice = node(n.Slice)
+    tuple_of = node_with_items(n.ListLiteral)
+    loop = node_with_items(n.Loop, after=2)
+    comprehension = node_with_items(n.Comprehension, after=1)
+
+    def trailing_conditional(self, span: Span, children: Children) -> n.Conditional:
+        then, condition, otherwise = children
+        return n.Conditional(span, condition, then, otherwise)
+
+    def list_comprehension(self, span: Span, children: Children) -> n.Comprehension:
+        return n.Comprehension(span, children[0].item, children[0].loops)
+
+    def unpacking(self, span: Span, children: Children) -> n.Unpacking:
+        names = (f"({e.id})" if isinstance(e, n.Unpacking) else e.id for e in children)
+        return n.Unpacking(span, ", ".join(names), tuple(children))
+
+    def named_argument(self, span: Span, children: Children) -> n.NamedArgument:
+        return n.NamedArgument(span, children[0].id, children[1])
 
     def function_call(self, span: Span, children: Children) -> n.Call:
-        return n.Call(span, self._callable(children[0]), children[1] or ())
-
-    def function_call_by(self, span: Span, children: Children) -> n.Call:
-        return n.Call(span, self._callable(children[0]), (children[1],), children[2])
+        function, arguments, *by = children
+        return n.Call(span, self._callable(function), arguments or (), *by)
 
     def _callable(self, value: n.Expr) -> n.Name | n.Attribute:
         if isinstance(value, n.Name | n.Attribute):
@@ -224,13 +241,16 @@ class Expressions(BuilderBase):
         )
         return n.Name(value.span, "")
 
-    def any_call(self, span: Span, children: Children) -> n.Call:
-        return n.Call(span, n.Name(self._prefix_span(span, 3), "any"), children[0] or ())
+    def quantifier_call(self, span: Span, children: Children) -> n.Call:
+        word = self._prefix_span(span, len("all"))
+        function = n.Name(word, self.source.text[word.start : word.end])
+        return n.Call(span, function, children[0] or ())
 
-    def all_call(self, span: Span, children: Children) -> n.Call:
-        return n.Call(span, n.Name(self._prefix_span(span, 3), "all"), children[0] or ())
-
-    def record(self, span: Span, children: Children) -> n.Record:
+    def record(self, span: Span, children: Children) -> n.Record | n.Comprehension:
+        if children and isinstance(children[-1], n.Loop):
+            (key, item), *loops = children
+            return n.Comprehension(span, item, tuple(loops), key)
+        children = [(self._field_name(key), value) for key, value in children]
         seen: set[tuple[type, str]] = set()
         for name, value in children:
             key = (
@@ -247,20 +267,31 @@ class Expressions(BuilderBase):
             seen.add((type(name), key))
         return n.Record(span, tuple(children))
 
-    def field(self, span: Span, children: Children) -> tuple[str | n.Text, n.Expr]:
-        key, value = children
+    field = sequence
+
+    def _field_name(self, key: n.Expr) -> str | n.Text:
         if isinstance(key, n.Name):
-            return key.id, value
-        plain = plain_text(key)
-        return key if plain is None else plain, value
+            return key.id
+        if isinstance(key, n.Text):
+            plain = plain_text(key)
+            return key if plain is None else plain
+        written = f'"{{{self.source.text[key.span.start : key.span.end]}}}"'
+        message = "the name of a field is a word or a string"
+        self.report("PLC0156", key.span, message, help=f"write `{written}`", replace=written)
+        return written
 
     def binary(self, span: Span, children: Children) -> n.Binary:
         return n.Binary(span, children[1], children[0], children[2])
 
-    def negated_search(self, span: Span, children: Children) -> n.Unary:
-        """`x not in y` is short for `not (x in y)`."""
-        left, negation, *rest = children
-        return n.Unary(span, negation, self.binary(span, [left, *rest]))
+    def comparisons(self, span: Span, children: Children) -> n.Expr:
+        """Build one comparison or a chain. `x not in y` is short for `not (x in y)`."""
+        operands = tuple(each for each in children if not isinstance(each, str))
+        runs = groupby(children, lambda each: isinstance(each, str))
+        ops = tuple(" ".join(" ".join(words).split()) for is_op, words in runs if is_op)
+        if len(ops) > 1:
+            return n.Chain(span, operands, ops)
+        compared = n.Binary(span, ops[0].removeprefix("not "), *operands)
+        return compared if compared.op == ops[0] else n.Unary(span, "not", compared)
 
     # --- targets ---
 

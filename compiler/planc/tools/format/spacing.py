@@ -12,6 +12,8 @@ _OPERANDS = SOFT_NAMES | kinds(
 )
 """Tokens that can end an operand. A minus after one of them is binary."""
 _CALLEES = SOFT_NAMES | kinds("NAME RPAR RSQB TEXT ANY ALL")
+_OPENING = kinds("LPAR LSQB LBRACE _RECORD")
+_CLOSING = kinds("RPAR RSQB RBRACE")
 _NO_SPACE_BEFORE = frozenset({"COMMA", "SEMICOLON", "COLON", "RPAR", "RSQB", "DOT", "RANGE"})
 _NO_SPACE_AFTER = frozenset({"LPAR", "LSQB", "DOT", "RANGE"})
 
@@ -22,7 +24,7 @@ def join_tokens(tokens: Sequence[Token]) -> str:
     for index, token in enumerate(tokens):
         if index and _needs_space(tokens, index):
             parts.append(" ")
-        parts.append(token.text)
+        parts.append(" ".join(token.text.split()) if token.kind == "AFFIX" else token.text)
     return "".join(parts)
 
 
@@ -30,6 +32,8 @@ def _needs_space(tokens: Sequence[Token], index: int) -> bool:
     before, token = tokens[index - 1], tokens[index]
     if before.kind == "MINUS" and _is_unary(tokens, index - 1):
         return token.kind == "MINUS"
+    if before.kind == "COLON" and _innermost_bracket(tokens, index) == "LSQB":
+        return False
     if token.kind in _NO_SPACE_BEFORE or before.kind in _NO_SPACE_AFTER:
         return False
     if _in_grpc_method(tokens, index - 1):
@@ -37,8 +41,18 @@ def _needs_space(tokens: Sequence[Token], index: int) -> bool:
     if token.kind == "LPAR":
         return before.kind not in _CALLEES or _follows_time_clause(tokens, index)
     if token.kind == "LSQB":
-        return before.kind not in ("NAME", "RPAR", "RSQB")
+        return before.kind not in ("NAME", "RPAR", "RSQB", "TEXT", "RBRACE")
     return not (token.kind == "RBRACE" and before.kind in ("LBRACE", "_RECORD"))
+
+
+def _innermost_bracket(tokens: Sequence[Token], index: int) -> str:
+    """Return the kind of the last bracket of the line that is open at a token, or ""."""
+    depth = 0
+    for token in reversed(tokens[:index]):
+        depth += (token.kind in _CLOSING) - (token.kind in _OPENING)
+        if depth < 0:
+            return token.kind
+    return ""
 
 
 def _in_grpc_method(tokens: Sequence[Token], index: int) -> bool:

@@ -3,7 +3,6 @@
 Both forms have the same syntax tree, and differ only in the positions of its nodes.
 
     call kv.read("a") fails              expect call kv.read("a") fails
-    x not in y                           not (x in y)
     availability >= 50% during faults    availability during faults >= 50%
     call kv.read(k), in a flow of kv     call read(k)
     ready GET "/health"                  ready GET "/health" within 10s
@@ -30,8 +29,6 @@ def with_standard_forms(
             match node:
                 case n.Expect() | n.FlowExpectCall():
                     _add_expect(edits, node)
-                case n.Unary(op="not", operand=n.Binary() as search) if search.span == node.span:
-                    _move_not(edits, search)
                 case n.ExpectMeasure(window=n.Window() as window):
                     if not any(node.span.start < e.span.start < node.span.end for e in comments):
                         _move_window(edits, node, window)
@@ -91,14 +88,6 @@ def _token(kind: str, text: str) -> Token:
 def _add_expect(edits: _TokenEdits, node: n.Node) -> None:
     if edits.tokens[edits.index(node.span.start)].text not in ("expect", "invariant"):
         edits.insert(node.span.start, _token("EXPECT", "expect"))
-
-
-def _move_not(edits: _TokenEdits, search: n.Binary) -> None:
-    following = edits.tokens[edits.index(search.left.span.end) : edits.index(search.span.end)]
-    negation = next(each for each in following if each.kind == "NOT")
-    edits.take(negation.start, negation.end)
-    edits.insert(search.span.start, negation, _token("LPAR", "("))
-    edits.insert(search.span.end, _token("RPAR", ")"))
 
 
 def _move_window(edits: _TokenEdits, node: n.ExpectMeasure, window: n.Window) -> None:
