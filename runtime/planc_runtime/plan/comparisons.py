@@ -14,7 +14,7 @@ from functools import partial
 from numbers import Number
 from typing import Any
 
-from planc_runtime.interfaces.http_headers import Headers
+from planc_runtime.interfaces.http_headers import Headers, with_lower_names
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.value_formatting import as_text, show
 
@@ -106,6 +106,8 @@ def equal(left: Any, right: Any) -> bool:
             return as_text(left) == as_text(right)
         case (list() | tuple(), list() | tuple()):
             return len(left) == len(right) and _all_equal(zip(left, right, strict=True))
+        case (Headers(), Mapping()) | (Mapping(), Headers()):
+            return len(left) == len(right) and equal(*map(with_lower_names, (left, right)))
         case (Mapping(), Mapping()):
             pairs = ((value, right[name]) for name, value in left.items())
             return left.keys() == right.keys() and _all_equal(pairs)
@@ -237,6 +239,8 @@ def _has_fields(record: Mapping[Any, Any], part: Mapping[Any, Any]) -> bool:
     if not part:
         # An empty response is not to be found in every record.
         return not record
+    if isinstance(part, Headers):
+        record = with_lower_names(record)
     # Each field is compared, so that one of a wrong type is noticed behind one that differs.
     results = [
         name in record and _field_matches(value, record[name]) for name, value in part.items()

@@ -135,10 +135,12 @@ class NoLogLine(RunExpectation):
     ignoring_case: bool = False
     window: Window | None = None
     excepted: tuple[Window, ...] = ()
+    search: str = "matches"
+    """The operator. With `contains`, `starts with` or `ends with`, `pattern` is plain text."""
 
     def describe(self) -> str:
         whose = f" of {describe(self.target)}" if self.target is not None else ""
-        words = [f"no log line{whose} matches {describe(self.pattern)}"]
+        words = [f"no log line{whose} {self.search} {describe(self.pattern)}"]
         words += ["ignoring case"] if self.ignoring_case else []
         words += [str(self.window)] if self.window is not None else []
         return " ".join([*words, *(f"except {each}" for each in self.excepted)])
@@ -308,9 +310,10 @@ def no_log_line_matches(
     ignoring_case: bool = False,
     window: Window | None = None,
     excepting: Sequence[Window] = (),
+    search: str = "matches",
 ) -> Expr:
-    """Expect that no log line of the given nodes (default: all) matches a pattern."""
-    return NoLogLine(pattern, of, ignoring_case, window, tuple(excepting))
+    """Expect that a search finds no log line of the given nodes (default: all)."""
+    return NoLogLine(pattern, of, ignoring_case, window, tuple(excepting), search)
 
 
 def reached(name: Any, of: Any = None, window: Window | None = None) -> Expr:

@@ -55,8 +55,11 @@ def render_argv(command: Any, scope: Scope) -> tuple[str, ...]:
 def render_arguments(command: Any, scope: Scope) -> tuple[str, ...]:
     """Split a command as a shell would, and substitute its values afterwards.
 
-    A value that contains spaces or quotes therefore stays one argument.
+    A value that contains spaces or quotes therefore stays one argument. A command that is not
+    written as one string, such as a name, is computed first and then split.
     """
+    if not isinstance(command, str | Text):
+        command = render_template(command, scope)
     values: list[tuple[Any, Scope]] = []
     words = shlex.split(_with_placeholders(command, values, scope))
     return tuple(argument for word in words for argument in _fill_placeholders(word, values))

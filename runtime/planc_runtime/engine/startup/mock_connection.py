@@ -13,6 +13,7 @@ import h11
 
 from planc_runtime.clients.http_body import fields_of
 from planc_runtime.clients.http_parser import HttpResponse
+from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.plan.undecodable_body import Undecodable
 
 _MAX_HEAD_BYTES = 64 * 1024
@@ -62,7 +63,7 @@ class MockConnection:
         self._method = head.method.decode()
         self.received = head, bytes(body)
         path, _, query = target_of(head).partition("?")
-        headers = _headers(head)
+        headers = Headers(_headers(head))
         fields = {"method": self._method.upper(), "path": path, "query": query, "headers": headers}
         return fields | self._body_fields(headers, bytes(body))
 

@@ -35,6 +35,7 @@ from planc_runtime.engine.startup.mock_listener import MockListener
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.faults.target_resolver import drawn
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import NodeState
@@ -252,7 +253,7 @@ class MockServer:
                 self._matched.add(route)
                 inner = scope.with_names(**{**request, **names})
                 reply = self._choose(route.replies, inner, advances=advances)
-                if (after := number(reply.after, inner)) > 0:
+                if (after := number(drawn(value_of(reply.after, inner), self._rng))) > 0:
                     await asyncio.sleep(after)
                 if reply.status is None or isinstance(reply.status, Forwarding):
                     return reply.status
@@ -272,11 +273,11 @@ class MockServer:
 
     def _choose(self, replies: Sequence[MockReply], scope: Scope, *, advances: bool) -> MockReply:
         """Choose a reply at random by probability, or else the next of the remaining replies."""
-        drawn = self._rng.random()
+        chance = self._rng.random()
         for reply in replies:
             if reply.probability is not None:
-                drawn -= number(reply.probability, scope)
-                if drawn < 0:
+                chance -= number(reply.probability, scope)
+                if chance < 0:
                     return reply
         unweighted = [reply for reply in replies if reply.probability is None] or list(replies)
         turn = self._reply_counts.get(id(replies), 0)

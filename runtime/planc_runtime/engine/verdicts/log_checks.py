@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
+from numbers import Number
 from typing import Any
 
 from planc_runtime.backends.catalog import traits_of
@@ -19,11 +20,15 @@ from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark
 from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
+from planc_runtime.plan.comparisons import with_type
 from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.expectations import NoLogLine, Reached
 from planc_runtime.plan.expr import subexpressions, value_of
 from planc_runtime.plan.node_targets import nodes_in
 from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.value_formatting import as_text
+from planc_runtime.plan.written_cells import inserted_value
+from planc_vocabulary.log_searches import log_pattern
 
 _OUTPUT_DELAY = 0.25
 """Seconds by which a line may follow the response: many servers log afterwards, and a container's
@@ -73,7 +78,15 @@ class LogChecks:
         return repeat
 
     def _subject(self, wanted: NoLogLine) -> tuple[str, list[ClusterNode]]:
-        return str(value_of(wanted.pattern, self.context.scope())), self._nodes(wanted.target)
+        """Return the regular expression and the nodes. Raises Missing."""
+        scope = self.context.scope()
+        value = inserted_value(wanted.pattern, scope)
+        if not isinstance(value, str | bytes | Number):
+            raise Missing(f"the logs are searched for a string, but this is {with_type(value)}")
+        text = as_text(value)
+        if wanted.search != "matches" and "\n" in text:
+            raise Missing("no line can have a text with a line break; search for one of its lines")
+        return log_pattern(wanted.search, text), self._nodes(wanted.target)
 
     def _search(
         self, wanted: NoLogLine, window: Window | None, pattern: str, nodes: Sequence[ClusterNode]

@@ -22,6 +22,7 @@ from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.http_not_found import READING_VERBS
 from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.text_conversion import printable
@@ -319,12 +320,12 @@ def _request_headers(path: str, metadata: RequestHeaders, timeout: float | None)
     return tuple(headers.items())
 
 
-def _metadata(call: Call) -> dict[str, str]:
-    return {
-        name: _from_base64(value) if name.endswith("-bin") else value
+def _metadata(call: Call) -> Headers:
+    return Headers(
+        (name, _from_base64(value) if name.endswith("-bin") else value)
         for name, value in (call.headers or {}).items()
         if name not in _PROTOCOL_HEADERS
-    }
+    )
 
 
 def _error_details(method: Method, metadata: Mapping[str, str]) -> list[Any]:
