@@ -89,6 +89,9 @@ class FaultTopology(Protocol):
     def nodes(self) -> Sequence[FaultTarget]:
         """Return all nodes of the scenario, in the order of their clusters."""
 
+    def dependencies_of(self, cluster: str) -> Sequence[FaultTarget]:
+        """Return the nodes of the clusters that a cluster `depends on`."""
+
     def client_hosts(self) -> Sequence[str]:
         """Return the hosts of clients, callers and mocks."""
 

@@ -103,13 +103,18 @@ def _links(
 def _halves(
     bridge_nodes: Sequence[FaultTarget], topology: FaultTopology, rng: Random
 ) -> tuple[list[str], list[str]]:
-    """Split the other nodes of the bridge's clusters into two random halves."""
+    """Split the other nodes of the bridge's clusters into two random halves.
+
+    The clusters that they depend on join the second half, which is never the smaller one.
+    """
     clusters = {node.cluster for node in bridge_nodes}
     rest = [p for p in topology.nodes() if p.cluster in clusters and p not in bridge_nodes]
     # A half that has only an idle spare node would cut no link.
     chosen = hosts_of([each for each in rest if each.running or not each.spare])
     rng.shuffle(chosen)
-    return chosen[: len(chosen) // 2], chosen[len(chosen) // 2 :]
+    needed = (each for name in sorted(clusters) for each in topology.dependencies_of(name))
+    stores = hosts_of(each for each in needed if each.cluster not in clusters)
+    return chosen[: len(chosen) // 2], [*chosen[len(chosen) // 2 :], *stores]
 
 
 def rule_for(kind: str, amounts: dict[str, float]) -> LinkRule:

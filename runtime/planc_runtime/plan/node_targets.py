@@ -226,12 +226,16 @@ class Clients(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Others(Expr):
-    """`others`: the nodes of the same clusters that the rest of the statement does not select."""
+    """`others`: the remaining nodes of the statement's clusters, and of those that they depend on.
+
+    Members may coordinate through a store. One that still reaches it keeps its lease or its watch,
+    and so is not cut off.
+    """
 
     def value(self, scope: Scope) -> NodeSet:
-        clusters = dict.fromkeys(node.cluster for node in scope.taken)
-        everyone = [node for name in clusters for node in scope.system().cluster(name)]
-        return NodeSet(tuple(n for n in everyone if n not in scope.taken))
+        clusters, system = dict.fromkeys(node.cluster for node in scope.taken), scope.system()
+        everyone = (n for c in clusters for n in (*system.cluster(c), *system.dependencies(c)))
+        return NodeSet(tuple(n for n in dict.fromkeys(everyone) if n not in scope.taken))
 
     def describe(self) -> str:
         return "others"
@@ -345,7 +349,7 @@ def clients() -> Expr:
 
 
 def others() -> Expr:
-    """Select the nodes of the same clusters that the rest of the statement does not select."""
+    """Select the remaining nodes of the statement's clusters, and of those that they depend on."""
     return Others()
 
 

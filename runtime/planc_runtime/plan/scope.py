@@ -95,6 +95,9 @@ class SystemView(Protocol):
         cluster.
         """
 
+    def dependencies(self, cluster: str) -> NodeSet:
+        """Return the nodes of the clusters that a cluster `depends on`."""
+
     def with_role(self, cluster: str, role: str) -> NodeSet:
         """Return the running nodes that were last seen in a role."""
 

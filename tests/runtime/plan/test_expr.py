@@ -60,6 +60,9 @@ class FakeView:
     def cluster(self, name: str) -> NodeSet:
         return NodeSet(self.nodes)
 
+    def dependencies(self, cluster: str) -> NodeSet:
+        return NodeSet()
+
     def with_role(self, cluster: str, role: str) -> NodeSet:
         return NodeSet(tuple(n for n in self.nodes if n.running and n.role == role))
 

@@ -34,6 +34,8 @@ class Evaluator:
         self.declared = declared
         self.clusters: dict[str, Value] = {}
         """The nodes of each cluster by its name, or UNKNOWN if the count is not known."""
+        self.dependants: set[str] = set()
+        """The names of those that have a `depends on`."""
         self.later: set[str] = set()
         """The names of the scenario's own clusters that have not been started yet."""
         self.windows: list[tuple[m.Window, Reach]] = []
@@ -48,14 +50,16 @@ class Evaluator:
         self._cluster_dependent_constants: dict[str, Value] = {}
         self._cluster_uses = 0
 
-    def start(self, name: str, nodes: Value) -> None:
-        self.clusters[name] = nodes
-        self.later.discard(name)
+    def start(self, cluster: m.Cluster, nodes: Value) -> None:
+        self.clusters[cluster.name] = nodes
+        if cluster.depends:
+            self.dependants.add(cluster.name)
+        self.later.discard(cluster.name)
         self._cluster_dependent_constants.clear()
 
     def reset(self, later: set[str]) -> None:
         """Forget all clusters, before the next test."""
-        self.clusters, self.later = {}, later
+        self.clusters, self.dependants, self.later = {}, set(), later
         self._cluster_dependent_constants.clear()
 
     def visit(self, part: object, names: Names) -> None:

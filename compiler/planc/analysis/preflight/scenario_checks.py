@@ -143,7 +143,7 @@ class _ScenarioChecker:
                 total += sum(count or 0 for count in counts)
                 if not self.findings.within(limits.NODES, total, cluster.members[-1].count.span):
                     return
-                evaluator.start(cluster.name, self._nodes(cluster, counts))
+                evaluator.start(cluster, self._nodes(cluster, counts))
             for cluster in group:
                 self._start(cluster, names)
         StatementChecker(evaluator).top(scenario.body, names)

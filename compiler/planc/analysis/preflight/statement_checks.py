@@ -294,13 +294,15 @@ class StatementChecker:
         if assigned is None or not assigned.exact or not assigned.members or sides.count(None) > 1:
             return
         clusters = dict.fromkeys(node.cluster for node in assigned.members)
+        if not self.evaluator.dependants.isdisjoint(clusters):
+            return
         everyone = as_nodes(tuple(self.evaluator.clusters[name] for name in clusters))
         if everyone is not None and len(everyone.members) == len(assigned.members):
             names = " and ".join(f"`{name}`" for name in clusters)
             message = (
                 f"`others` selects no node, because the other sides include all nodes of {names}"
             )
-            help = "`others` covers only the same clusters; refer to another cluster by its name"
+            help = "`others` covers another cluster only after `depends on`; name that cluster"
             self.findings.failure("empty-target", span, message, help)
 
     # --- calls ----------------------------------------------------------------------------------

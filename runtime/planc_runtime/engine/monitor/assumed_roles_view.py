@@ -32,6 +32,9 @@ class HypotheticalView:
     def cluster(self, name: str) -> NodeSet:
         return self._view.cluster(name)
 
+    def dependencies(self, cluster: str) -> NodeSet:
+        return self._view.dependencies(cluster)
+
     def with_role(self, cluster: str, role: str) -> NodeSet:
         seen = self._view.with_role(cluster, role)
         return self._with_others(seen, self._view.uncertain_nodes(cluster, role), cluster, role)

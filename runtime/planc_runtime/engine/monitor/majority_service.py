@@ -64,12 +64,13 @@ class MajorityService:
     def __init__(
         self,
         nodes: Sequence[ClusterNode],
+        dependencies: Sequence[ClusterNode],
         bound: float,
         faults: ActiveFaults,
         oplog: OperationLog,
         extender: WaitExtender,
     ) -> None:
-        self._nodes, self._bound = nodes, bound
+        self._nodes, self._dependencies, self._bound = nodes, dependencies, bound
         self._faults, self._oplog, self._extender = faults, oplog, extender
         self._phases = extender.phases
         self._absence: _Absence | None = None
@@ -123,7 +124,8 @@ class MajorityService:
             await asyncio.sleep(_POLL)
 
     def _update(self) -> None:
-        now, away = self._phases.now(), _absent_minority(self._nodes, self._faults)
+        now = self._phases.now()
+        away = _absent_minority(self._nodes, self._dependencies, self._faults)
         if self._absence is not None and self._absence.away != away:
             self._end_absence()
         if away and self._absence is None:
@@ -223,7 +225,9 @@ class MajorityService:
             )
 
 
-def _absent_minority(nodes: Sequence[ClusterNode], faults: ActiveFaults) -> frozenset[ClusterNode]:
+def _absent_minority(
+    nodes: Sequence[ClusterNode], dependencies: Sequence[ClusterNode], faults: ActiveFaults
+) -> frozenset[ClusterNode]:
     """Return the nodes that are away, or none unless the rest is an undisturbed majority."""
     members = [node for node in nodes if node.starts]
     away = {node for node in members if not node.running}
@@ -233,7 +237,7 @@ def _absent_minority(nodes: Sequence[ClusterNode], faults: ActiveFaults) -> froz
         if fault.kind in DAMAGING:
             away.update(node for node in members if node in fault.nodes)
         elif fault.record.end is None:
-            if (removed := _removed_by(fault, members)) is None:
+            if (removed := _removed_by(fault, members, dependencies)) is None:
                 return frozenset()
             away.update(removed)
     # A spare node may not have joined yet, so it does not enlarge the cluster.
@@ -241,7 +245,9 @@ def _absent_minority(nodes: Sequence[ClusterNode], faults: ActiveFaults) -> froz
     return frozenset(away if is_minority else ())
 
 
-def _removed_by(fault: ActiveFault, members: Sequence[ClusterNode]) -> list[ClusterNode] | None:
+def _removed_by(
+    fault: ActiveFault, members: Sequence[ClusterNode], dependencies: Sequence[ClusterNode]
+) -> list[ClusterNode] | None:
     """Return the members that a fault takes away, or None if it may hinder the others too."""
     if isinstance(fault.statement, Fault) and fault.statement.port is not None:
         return None
@@ -252,7 +258,10 @@ def _removed_by(fault: ActiveFault, members: Sequence[ClusterNode]) -> list[Clus
     sides = [[node for node in members if node in side] for side in fault.sides]
     if not all(sides) or sum(map(len, sides)) != len(members):
         return None
-    return [node for node in members if node not in max(sides, key=len)]
+    largest = fault.sides[sides.index(max(sides, key=len))]
+    if any(node in side for side in fault.sides if side is not largest for node in dependencies):
+        return None
+    return [node for node in members if node not in largest]
 
 
 def is_change(operation: Operation) -> bool:

@@ -83,8 +83,9 @@ class ValueReaders:
             raise Missing("majority_serves needs the name of one cluster")
         [cluster] = clusters
         if (cluster, bound) not in self._majorities:
+            nodes, needed = self.topology.nodes_of(cluster), self.topology.dependencies_of(cluster)
             self._majorities[cluster, bound] = MajorityService(
-                self.topology.nodes_of(cluster), bound, self.faults, self.oplog, self.extender
+                nodes, needed, bound, self.faults, self.oplog, self.extender
             )
         return self._majorities[cluster, bound].read()
 

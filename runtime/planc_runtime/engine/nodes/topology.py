@@ -104,6 +104,13 @@ class Topology:
         direct = (first for first, second in self.dependencies if second == cluster)
         return {cluster}.union(*map(self.dependants_of, direct))
 
+    def dependencies_of(self, cluster: str) -> Sequence[ClusterNode]:
+        """Return the nodes of the clusters that one `depends on`, also indirectly, without jobs."""
+        declaration = next((each.declaration for each in self.nodes_of(cluster)), None)
+        names = [each.cluster for each in declaration.depends] if declaration is not None else []
+        nodes = (e for name in names for e in (*self.nodes_of(name), *self.dependencies_of(name)))
+        return [each for each in dict.fromkeys(nodes) if not each.service.job]
+
     def tag_of(self, cluster: str) -> ClusterTag:
         nodes = self.nodes_of(cluster)
         return nodes[0].cluster_tag if nodes else ClusterTag(cluster, self.has_several_clusters)

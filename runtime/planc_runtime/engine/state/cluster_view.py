@@ -47,6 +47,9 @@ class ClusterView:
             raise Missing(f"the cluster {name} is not running")
         return NodeSet(nodes, how="cluster")
 
+    def dependencies(self, cluster: str) -> NodeSet:
+        return NodeSet(tuple(self._topology.dependencies_of(cluster)))
+
     def with_role(self, cluster: str, role: str) -> NodeSet:
         return NodeSet(tuple(n for n in self._topology.nodes_of(cluster) if n.role == role))
 
