@@ -18,8 +18,8 @@ class Checked(Enum):
 
     LOAD = auto()
     """The requests of a workload with a client."""
-    HUNTED_LOAD = auto()
-    """The same in the rounds and at the failure points of a hunt, which chooses its own faults."""
+    EXTENDED_LOAD = auto()
+    """The same if the load runs on until it works, as in a hunt, which chooses its own faults."""
     FLOW = auto()
     """The work of the flows that a fault has stopped."""
     COMMAND = auto()
@@ -56,7 +56,7 @@ class Exemption:
 REMOVING = HEALED_BY_START | FREEZING | {"isolate"}
 """The faults that take a node out of its cluster, and leave the others as they are."""
 _PLANNED = frozenset({Checked.LOAD})
-_LOADS = _PLANNED | {Checked.HUNTED_LOAD}
+_LOADS = _PLANNED | {Checked.EXTENDED_LOAD}
 _EXHAUSTING = frozenset(kind for kind, e in FAULTS.items() if e.may_kill and e.lasts)
 
 NEVER_HEALED = Exemption(

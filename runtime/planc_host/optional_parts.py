@@ -62,9 +62,10 @@ is_grpc_stream = Entry(f"{_COMPILER}.grpc.embedding:is_streaming")
 
 # Searches and negative controls
 explore_together = Entry(f"{_RUNTIME}.overlaps.wiring:explore_together")
+trial_strategy = Entry(f"{_RUNTIME}.points.trial_strategy:trial_strategy")
 hunt_interpreter = Entry(f"{_RUNTIME}.points.wiring:interpreter_variant")
 shrink = Entry(f"{_COMPILER}.hunt.failed_run_shrinking:shrink_failures")
-controller = Entry(f"{_RUNTIME}.controls.wiring:build_controller")
+control_strategy = Entry(f"{_RUNTIME}.controls.wiring:control_strategy")
 
 # Test commands as loads
 open_suite = Entry(f"{_RUNTIME}.suites.factory:open_suite")

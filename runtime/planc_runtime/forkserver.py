@@ -53,6 +53,7 @@ PRELOADED = (
     "planc_runtime.backends.sim.stdlib_patching",
     "planc_runtime.engine.options",
     "planc_runtime.engine.run",
+    "planc_runtime.engine.saved_findings",
     "planc_runtime.engine.usercode.remote_transport",
     "planc_runtime.engine.verdicts.cross_service_checks",
     "planc_runtime.parent_watchdog",
@@ -195,7 +196,8 @@ def prepare() -> None:
     for name in PRELOADED:
         importlib.import_module(name)
     # `planc mutate --controls` starts a session for each defect.
-    optional_parts.controller.load()
+    optional_parts.control_strategy.load()
+    optional_parts.trial_strategy.load()
     _preload_pytest_plugins()
     compile_templates()
     build_validators()

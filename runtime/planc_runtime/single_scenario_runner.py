@@ -14,6 +14,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, NoReturn
 
+from planc_host import optional_parts
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
 from planc_runtime.parent_watchdog import start_watchdog
@@ -51,9 +52,7 @@ def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
         run_id=request.run_id,
         allow_hosts=tuple(request.allow_hosts),
         progress=None if request.backend == "sim" else report_builds,
-        stop_at=request.stop_at,
-        watch=request.watch,
-        points=Path(request.points) if request.points else None,
+        strategy=optional_parts.trial_strategy(request),
     )
     module = import_generated(module_path.resolve())
     name = [each for each in vars(module) if each.startswith("test_")][-1]

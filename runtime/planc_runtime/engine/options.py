@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
+
+from planc_runtime.engine.strategy import Strategy
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stack_pool import StackPool
@@ -39,10 +41,7 @@ class Options:
     """True to write no power and no messages, and no history if the scenario passes."""
     simulator: int | None = None
     """The version of the simulator with which the seed was found, in place of the plan's."""
-    control: str | None = None
-    """The control to apply, with its settings."""
-    survey: bool = False
-    """True in every run of `planc mutate --controls`, with or without a control."""
+    strategy: Strategy = field(default_factory=Strategy)
     allow_hosts: tuple[str, ...] = ()
     """The hosts that the backend `external` may reach."""
     run_id: str = ""
@@ -53,13 +52,6 @@ class Options:
     """The session's folder of `failed_systems`. It is None in a run that is meant to fail."""
     broken_loads: Path | None = None
     """The session's folder of `broken_loads` and of `known_mistakes`."""
-    stop_at: int | None = None
-    """A line of the plan. The scenario ends as soon as the check on that line has failed.
-    See also `ANY_CHECK`."""
-    points: Path | None = None
-    """The file of an `Exploration` of failure points, which the run continues."""
-    watch: float | None = None
-    """The most seconds for which an invariant across services is watched once it holds."""
     calls: tuple[str, ...] = ()
     """Limits `explore together` to the overlaps of two calls, or to stopping one half-way."""
     overlap_seconds: float | None = None

@@ -105,8 +105,8 @@ class RepeatedRuns:
         if not (loads and failures and all(IS_REFUSAL in each.data for each in failures)):
             return set()
         folder, options = self.config.folder, self.config.options
-        # A mutation or a held cluster needs this very run, and a running system keeps its damage.
-        is_exact = options.control is not None or options.survey or options.hold_fd is not None
+        # A held cluster needs this very run, and a running system keeps its damage.
+        is_exact = options.hold_fd is not None or not options.strategy.compares_without_faults
         if is_exact or any(each.notes.is_running_system for each in runs):
             summary.remarks.append(_NO_COMPARISON)
         else:
@@ -127,7 +127,8 @@ class RepeatedRuns:
     def _comparison(self, loads: Sequence[RefusedLoad]) -> FinishedRun:
         """Run the scenario without faults. Nobody sees its checks, which may rely on them."""
         folder, options = self.config.folder, self.config.options
-        quiet = replace(options, progress=None, debug=False, stop_at=None, coverage=False)
+        whole = replace(options.strategy, stop_at=None)
+        quiet = replace(options, progress=None, debug=False, strategy=whole, coverage=False)
         self.config.show_phase(Phase.CHECK, "a comparison run without faults")
         set_aside(folder, _EARLIER)
         try:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -22,6 +21,7 @@ from planc_runtime.engine.scenario_folder import (
 from planc_runtime.engine.seed_choice import first_seed, has_earlier_seed
 from planc_runtime.engine.single_run import run_once
 from planc_runtime.engine.state.failed_systems import remember_failure
+from planc_runtime.engine.strategy import OnlyRun
 from planc_runtime.engine.summary.early_endings import record_failed_clean_up
 from planc_runtime.engine.summary.initial_summary import initial_summary
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
@@ -32,9 +32,6 @@ from planc_runtime.results.repetition_rule import Doubt, Finished, next_run
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED
 from planc_runtime.session_request import ANY_CHECK
-from planc_vocabulary.controls.argument_parser import parse_control
-from planc_vocabulary.controls.conditions import OVERLAP
-from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run, runs_for
 
@@ -50,16 +47,19 @@ def run_scenario(
 
     Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc.
     """
-    # A hunt asks what happens at the very step, and a control must repeat the run that it compares.
-    is_exact = options.stop_at is not None or options.survey or options.control is not None
-    is_held = options.hold_fd is not None
-    if is_exact or is_held or not has_earlier_seed(declaration, options):
-        return _run_seed(declaration, parameters, options, test, is_exact=is_exact)
+    if declaration.all_tags:
+        from planc_runtime.engine.saved_findings import with_tags
+
+        strategy = with_tags(options.strategy, declaration, ignore_xfail=options.ignore_xfail)
+        options = replace(options, strategy=strategy)
+    is_exact = options.hold_fd is not None or not options.strategy.tries_further_seeds
+    if is_exact or not has_earlier_seed(declaration, options):
+        return _run_seed(declaration, parameters, options, test)
     from planc_runtime.engine.further_seeds import run_with_further_seeds
 
     def run(distance: int) -> tuple[ScenarioSummary, Path]:
         moved = replace(options, seed=first_seed(declaration, options) + distance)
-        return _run_seed(declaration, parameters, moved, test, is_exact=False)
+        return _run_seed(declaration, parameters, moved, test)
 
     return run_with_further_seeds(run, test)
 
@@ -69,11 +69,9 @@ def _run_seed(
     parameters: Mapping[str, Any],
     options: Options,
     test: Test,
-    *,
-    is_exact: bool,
 ) -> tuple[ScenarioSummary, Path]:
     run = partial(_run_and_join, declaration, parameters, options, test)
-    if is_exact or NEIGHBOURING_STEPS not in declaration.all_tags:
+    if not options.strategy.tries_neighbouring_steps:
         return run(None)
     from planc_runtime.engine.fallback_runs import run_with_fallback
 
@@ -125,12 +123,10 @@ def _joined(
     declaration, options, folder = config.declaration, config.options, config.folder
     runs = runs_for(declaration.facts, stress=declaration.stress is not False)
     reset_folder(folder)
-    # A control tests each check on the history of one run, which must therefore judge them all.
-    has_controls = options.survey or options.control is not None
-    run = runs[-1] if has_controls and not _needs_overlaps(options.control) else runs[0]
-    may_defer = run is Run.STRESS and not has_controls and _can_repeat(config)
+    run = runs[-1] if options.strategy.only_run is OnlyRun.LAST else runs[0]
+    may_defer = run is Run.STRESS and _can_repeat(config)
     first = run_once(replace(config, run=run, may_defer=may_defer), parameters, new_summary())
-    if first.summary.run is not Run.STRESS or has_controls or options.points is not None:
+    if first.summary.run is not Run.STRESS or options.strategy.only_run:
         return first.summary, [first]
     # All runs are the same until a load begins, so another one would only wait as long again.
     is_same = first.notes.ended_before_load and not first.notes.is_partial
@@ -184,19 +180,12 @@ def _may_be_overloaded(stress: FinishedRun) -> bool:
 
 
 def _can_repeat(config: ScenarioConfig) -> bool:
-    """A simulation waits for free, and a hunt needs the result of the very run that it has."""
+    """A simulation waits for free."""
     options = config.options
-    is_hunted = options.verdict_only or options.points is not None or config.is_hurried
     # With `xfail` on the scenario, a failure of the declared run settles nothing.
     is_marked = config.declaration.xfail and not options.ignore_xfail
-    return not (is_hunted or is_marked or config.fallback or traits_of(options.backend).simulated)
-
-
-def _needs_overlaps(control: str | None) -> bool:
-    # The run itself reports a malformed control.
-    with suppress(ValueError):
-        return control is not None and parse_control(control).when == OVERLAP
-    return False
+    is_exempt = is_marked or config.fallback or traits_of(options.backend).simulated
+    return options.strategy.takes_shortcuts and not is_exempt
 
 
 def _leaves_checks_open(stress: FinishedRun, runs: tuple[Run, ...], config: ScenarioConfig) -> bool:
@@ -207,10 +196,9 @@ def _leaves_checks_open(stress: FinishedRun, runs: tuple[Run, ...], config: Scen
     binding = stress.binding_verdict(overloaded=notes.turned_away > 0)
     if binding is ScenarioVerdict.FAILED and notes.is_running_system:
         return False  # A second run would only measure the damage.
-    # A hunt asks only whether its trial fails.
-    is_trial = options.verdict_only or config.is_hurried
+    is_trial = options.strategy.wants_only_failures
     if Run.DECLARED in runs or notes.is_partial:
-        ends_at_failure = options.stop_at == ANY_CHECK or config.is_in_rounds
+        ends_at_failure = options.strategy.stop_at == ANY_CHECK
         return not (binding is ScenarioVerdict.FAILED and ends_at_failure)
     if summary.verdict is ScenarioVerdict.FAILED:
         return binding is not ScenarioVerdict.FAILED

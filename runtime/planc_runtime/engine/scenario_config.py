@@ -17,6 +17,7 @@ from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine import stopwatch
 from planc_runtime.engine.options import Options
+from planc_runtime.engine.strategy import Strategy
 from planc_runtime.plan.entities import Service
 from planc_runtime.plan.excerpts import redacted
 from planc_runtime.plan.location import SourceLocation
@@ -25,7 +26,6 @@ from planc_runtime.plan.sourcemap import PlanLine, locate, plan_text, project_ro
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.time_use import TimeUse
 from planc_vocabulary.additions import Added
-from planc_vocabulary.hunt_faults import IN_ROUNDS
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run
 
@@ -109,6 +109,10 @@ class ScenarioConfig:
     fallback: TriggerFallback | None = field(default=None, kw_only=True, compare=False)
 
     @property
+    def strategy(self) -> Strategy:
+        return self.options.strategy
+
+    @property
     def is_aimed(self) -> bool:
         return Feature.AIMED_LOAD in self.declaration.facts.features
 
@@ -119,15 +123,6 @@ class ScenarioConfig:
         On real nodes, a stress run still needs the measures of `abort when`.
         """
         return self.run is Run.STRESS and traits_of(self.options.backend).simulated
-
-    @property
-    def is_in_rounds(self) -> bool:
-        return IN_ROUNDS in self.declaration.all_tags
-
-    @property
-    def is_hurried(self) -> bool:
-        """Whether only the first violation matters, so that no check waits for further ones."""
-        return self.is_in_rounds or self.options.stop_at is not None
 
     @property
     def root(self) -> Path:
@@ -167,8 +162,7 @@ class ScenarioConfig:
     def shows_slow_waits(self) -> bool:
         """Whether somebody reads the progress of this run while its waits take real time."""
         options = self.options
-        is_trial = options.verdict_only or self.is_hurried
-        is_watched = options.progress is not None and not is_trial
+        is_watched = options.progress is not None and not self.strategy.wants_only_failures
         return is_watched and not traits_of(options.backend).simulated
 
     def show_phase(self, phase: Phase, text: str = "") -> None:

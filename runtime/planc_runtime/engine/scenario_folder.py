@@ -26,7 +26,8 @@ def scenario_folder(plan_key: str, test: Test, options: Options) -> Path:
     """Return the folder of a test, with a name that is valid on every file system."""
     parts = [test.name, *([f"repeat{test.repeat}"] if test.repeat else [])]
     parts += [f"plant-{bug}" for bug in options.plants]
-    parts += [f"control-{options.control.partition(':')[0]}"] if options.control else []
+    if defect := options.strategy.defect:
+        parts.append(f"control-{defect.partition(':')[0]}")
     name = file_name("+".join(parts), ignores_case=IGNORES_LETTER_CASE)
     if options.stack > 1:
         # The reports would take a folder among the scenarios for another scenario.

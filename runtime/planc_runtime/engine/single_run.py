@@ -57,8 +57,7 @@ from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.sealing import seal
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary import run_budget
-from planc_vocabulary.hunt_faults import HUNT_ADVISORY
-from planc_vocabulary.io_steps import AT_STEP, SQL_STATEMENTS
+from planc_vocabulary.io_steps import SQL_STATEMENTS
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run
 
@@ -91,8 +90,8 @@ def _run_in(
     began, stopwatch, is_real = time.perf_counter(), Stopwatch(), False
     try:
         check_backend_allowed(declaration, options.backend)
-        if HUNT_ADVISORY in declaration.tags and not options.ignore_xfail:
-            raise Excluded("it is an advisory of a hunt; `-- --runxfail` runs it")
+        if reason := options.strategy.skip_reason:
+            raise Excluded(reason)
         if options.lacks_opt_in:
             raise _without_opt_in(options.backend)
         refuse_known_mistake(config, parameters, summary)
@@ -112,7 +111,7 @@ def _run_in(
         stopwatch.announce(Phase.START)
         is_real = not traits_of(options.backend).simulated
         allow_many_descriptors()
-        fault_kinds = frozenset(fault_kinds_in(declaration)) | _kinds_at_points(options)
+        fault_kinds = frozenset(fault_kinds_in(declaration)) | options.strategy.prepared_faults
         fault_kinds |= options.prepared_faults
         if Feature.OVERLAPS in declaration.facts.features:
             fault_kinds |= _kinds_for_overlaps(options.backend)
@@ -203,15 +202,6 @@ def _pinned_drivers(backend: str) -> AbstractContextManager[None]:
     from planc_runtime.clients.driver_addresses import without_redirections
 
     return without_redirections(kept=SECRETS.variables)
-
-
-def _kinds_at_points(options: Options) -> set[str]:
-    """Return what the nodes must be instrumented for, although the plan does not mention it."""
-    if options.points is None:
-        return set()
-    from planc_runtime.results.failure_points import Exploration
-
-    return {AT_STEP}.union(*Exploration.read(options.points).assignment.faults.values())
 
 
 def _kinds_for_overlaps(backend: str) -> set[str]:

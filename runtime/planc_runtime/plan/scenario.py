@@ -39,7 +39,6 @@ from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.overlaps import BlockEntry
 from planc_runtime.plan.scenario_requirements import ScenarioRequirements, requirements
 from planc_runtime.plan.variables import Variable
-from planc_vocabulary.hunt_faults import HUNTED
 from planc_vocabulary.module_header import generated_from
 from planc_vocabulary.scenario_facts import Facts, Feature, facts_in
 
@@ -101,11 +100,6 @@ class ScenarioDeclaration:
     def all_tags(self) -> tuple[str, ...]:
         """The tags of its plan, followed by its own."""
         return tuple(dict.fromkeys((*self.plan.tags, *self.tags)))
-
-    @property
-    def is_hunted(self) -> bool:
-        """Whether a hunt has written it, as a trial or as a finding."""
-        return HUNTED in self.all_tags
 
     @property
     def columns(self) -> list[str]:

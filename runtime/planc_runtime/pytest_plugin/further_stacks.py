@@ -42,7 +42,7 @@ def may_divide(declaration: ScenarioDeclaration, options: Options) -> bool:
     facts = declaration.facts
     if Feature.OVERLAPS not in facts.features or facts.workloads or not _numbers():
         return False
-    is_special = options.coverage or options.control or options.survey or options.points
+    is_special = options.coverage or options.strategy.only_run
     return not is_special and options.overlap_seconds is None
 
 

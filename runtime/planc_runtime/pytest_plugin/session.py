@@ -313,12 +313,13 @@ class Session:
     def _folder_of(self, test: CollectedTest, request: SessionRequest) -> Path:
         from planc_runtime.engine.options import Options, Test
         from planc_runtime.engine.scenario_folder import scenario_folder
+        from planc_runtime.engine.strategy import Strategy
 
         control = request.control_for(f"{test.plan.source}::{test.name}")
         options = Options(
             reports=self.reports_of(test.plan),
             plant=request.plant,
-            control=None if control == SURVEY else control,
+            strategy=Strategy(defect=None if control == SURVEY else control),
         )
         return scenario_folder(test.plan.key, Test(test.name, repeat=test.repeat), options)
 

@@ -71,7 +71,8 @@ class _GuardedRun:
         self._plan = declaration.plan.source
         self.folder = scenario_folder(declaration.plan.key, test, options)
         self._record = RunRecord(self.folder)
-        self._points = options.points.read_bytes() if options.points else None
+        journal = options.strategy.journal
+        self._journal = journal.read_bytes() if journal else None
         self._eviction: str | None = None
         """A need for the host that the repetition must have too."""
         self._subject = ""
@@ -154,9 +155,9 @@ class _GuardedRun:
             self._note(Sharing.UNGUARDED, departure.reason)
         else:
             self._note(Sharing.ALONE, departure.reason)
-        if self._options.points and self._points is not None:
+        if (journal := self._options.strategy.journal) and self._journal is not None:
             # The end of an evicted node is no result of a failure point.
-            self._options.points.write_bytes(self._points)
+            journal.write_bytes(self._journal)
 
     def _note(self, sharing: Sharing, reason: str) -> None:
         if self._sharing is sharing:

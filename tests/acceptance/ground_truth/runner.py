@@ -16,6 +16,8 @@ from tests.acceptance.auditor import require_no_contradiction
 from planc.cli.main import main
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
+from planc_runtime.engine.strategy import Strategy
+from planc_runtime.optional.controls.wiring import control_strategy
 from planc_runtime.plan.sourcemap import module_map
 from planc_runtime.results.summary import ScenarioSummary
 
@@ -68,7 +70,8 @@ def run_plan(
         module_map.cache_clear()
         names = runpy.run_path(str(project / "generated/test_cell.py"))
         (name,) = (name for name in names if name.startswith("test_"))
-        options = Options(backend=backend, seed=seed, reports=project / "reports", control=control)
+        strategy = control_strategy(control) if control else Strategy()
+        options = Options(backend, seed=seed, reports=project / "reports", strategy=strategy)
         summary, folder = run_scenario(names[name].planc_scenario, {}, options, Test(name))
     require_no_contradiction(folder)
     logs = (folder / node.log for node in summary.nodes)

@@ -15,6 +15,7 @@ from planc.optional.mutate.controls.campaign import run_campaign
 from planc.optional.mutate.controls.results import Results
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
+from planc_runtime.optional.controls.wiring import control_strategy
 from planc_vocabulary.controls.argument_parser import SURVEY
 
 
@@ -37,7 +38,7 @@ def campaign(project: Path, text: str, only: Collection[str] = ()) -> Results:
 
         def run_test(test, control, reports):
             applied = None if control == SURVEY else control
-            options = Options(reports=reports, control=applied, survey=True)
+            options = Options(reports=reports, strategy=control_strategy(applied, survey=True))
             name = tests[test]
             return run_scenario(module[name].planc_scenario, {}, options, Test(name))[1]
 

@@ -1,4 +1,4 @@
-"""Tests of `Options.stop_at`, which ends a scenario as soon as one check has failed."""
+"""Tests of `Strategy.stop_at`, which ends a scenario as soon as one check has failed."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from planc_runtime.engine.strategy import Strategy
 from planc_runtime.results.summary import ScenarioVerdict
 
 BODY = """
@@ -26,7 +27,7 @@ BODY = """
 def test_only_a_failure_on_the_named_line_ends_the_scenario(
     play: Any, stop_at: int, failed: list[int], seconds: int
 ) -> None:
-    summary = play(BODY, {"stop_at": stop_at})
+    summary = play(BODY, {"strategy": Strategy(stop_at=stop_at)})
     assert summary.verdict is ScenarioVerdict.FAILED
     lines = [each.line for each in summary.expectations if each.result.value == "failed"]
     assert lines == [f"tiny.plan:{number}" for number in failed]

@@ -115,7 +115,7 @@ class FlowJudge:
                 with recorder.in_part(part):
                     recorder.record_expectation(location, final.wanted, final, concern)
 
-        takes_measures = self.config.run is not Run.STRESS and self.config.options.control is None
+        takes_measures = self.config.run is not Run.STRESS and self.config.strategy.defect is None
         if takes_measures and any(each.name == LIMITED_ERRORS.name for each in verdict.excuses):
             recorder.notes.provisional.append(revise)
 

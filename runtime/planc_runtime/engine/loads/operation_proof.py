@@ -56,7 +56,7 @@ def proves_operations(config: ScenarioConfig) -> bool:
     facts, options = config.declaration.facts, config.options
     if not facts.faults:
         return False
-    if options.plant or options.control or options.survey or options.stays_up:
+    if options.plant or options.stays_up or not config.strategy.proves_operations:
         return False
     if {Feature.HISTORY, Feature.PYTHON} <= facts.features and not facts.properties:
         return False

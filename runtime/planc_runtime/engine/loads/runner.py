@@ -252,8 +252,7 @@ class LoadRunner:
             self.client_factory.client_spec(client, workload.timeout, part) for part in range(parts)
         ]
         is_lone = spec.clients == 1 and any("leader" in node.service.roles for node in nodes)
-        if self.config.declaration.is_hunted and is_lone:
-            # The only client of a failure point would stay with a follower that refuses it.
+        if self.config.strategy.leaves_followers and is_lone:
             clients = [replace(each, leaves_followers=True) for each in clients]
         clients = [self.controls.intercepted(each, client, workload.name) for each in clients]
         endpoints = partial(self.client_factory.endpoints, listed=workload.nodes is not None)

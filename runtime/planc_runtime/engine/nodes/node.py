@@ -80,7 +80,7 @@ class NodeListener:
     reports_role: Callable[[ClusterNode, str | None], None] = lambda node, role: None
     """See `GroupNames.follow_role`."""
     restores_files: bool = False
-    """See the tag `RESTORED_FILES`."""
+    """See `Strategy.restores_files`."""
 
 
 class NodeMoment(NamedTuple):

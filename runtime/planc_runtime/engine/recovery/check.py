@@ -1,4 +1,4 @@
-"""The entry point of the judgement of recovery, for a scenario's end and for a hunt's rounds."""
+"""The entry point of the judgement of recovery, at a scenario's end or while it goes on."""
 
 from __future__ import annotations
 
@@ -58,8 +58,8 @@ class Recovery:
         self.recorder.notes.confirmed = await comparison.confirmed(self.config.comparison_of)
 
     def _minorities(self) -> Minorities | None:
-        """Return the check if a run can have one. Rounds and trials have been judged one by one."""
-        if self.config.is_in_rounds or self.config.options.points:
+        """Return the check if a run can have one."""
+        if not self.config.strategy.checks_minorities:
             return None
         if not REST_SERVES.applies(self._observed()):
             return None
@@ -74,8 +74,7 @@ class Recovery:
         """
         if self.config.comparison_of:
             return []
-        # A run that explores failure points has been judged after each trial.
-        if self.config.options.points is None:
+        if self.config.strategy.checks_loads_at_end:
             await self._check_loads()
         nodes, may_ask = self.restarted_nodes, not self.recorder.is_decided
         await nodes.examine(may_ask=may_ask, given_up=self.recorder.notes.given_up)

@@ -19,6 +19,7 @@ from planc_runtime.engine.state.fault_periods import end_of
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.strategy import Extension
 from planc_runtime.engine.verdicts.outage_claims import CLAIMS_ERRORS, CLAIMS_OUTAGE, OUTAGE_OF
 from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.interfaces.client import Reply
@@ -85,17 +86,19 @@ class Exemptions:
         return [each for each in self.healings.applied if self._outlasts_load(each)]
 
     @property
-    def is_hunted(self) -> bool:
-        """Whether the faults are those of a hunt's rounds or failure points, and are healed."""
-        config = self.config
-        is_at_points = config.options.points is not None or (
-            config.declaration.is_hunted and bool(self.healings.faults.at_steps())
-        )
-        return (config.is_in_rounds or is_at_points) and not self.absent
+    def extends_loads(self) -> bool:
+        """Whether the loads run on until they work, because all faults are healed."""
+        match self.config.strategy.extends_loads:
+            case Extension.NEVER:
+                return False
+            case Extension.AFTER_FAULT_AT_STEP:
+                return bool(self.healings.faults.at_steps()) and not self.absent
+            case Extension.ALWAYS:
+                return not self.absent
 
     @property
     def of_loads(self) -> Checked:
-        return Checked.HUNTED_LOAD if self.is_hunted else Checked.LOAD
+        return Checked.EXTENDED_LOAD if self.extends_loads else Checked.LOAD
 
     def announce(self, excuse: Excuse, subject: str) -> None:
         """Say that a check is skipped. No exemption may be used without this."""
@@ -176,11 +179,12 @@ class Exemptions:
                 yield self._expected_by(step)
 
     def _is_replaced(self, node: ClusterNode) -> bool:
-        """A round that stops a node for good requires the rest of its cluster to take over."""
+        """Return whether the rest of a node's cluster must take over."""
         if node in self.absent:
             return True
         peers = self.healings.topology.nodes_of(node.cluster)
-        return self.config.is_in_rounds and node.killed and any(each.running for each in peers)
+        is_required = self.config.strategy.requires_takeover
+        return is_required and node.killed and any(each.running for each in peers)
 
     def _is_of_minority(self, fault: ActiveFault) -> bool:
         return self.minority is not None and fault in self.minority.faults

@@ -257,7 +257,7 @@ class LastingErrors:
             # Errors that were usual before the faults may be this service's way to refuse.
             if may_block(client, name) or suspect.tolerance.errors:
                 return Excuse(table.DEPENDS_ON_STATE)
-            suspect.may_be_refused = not self.exemptions.is_hunted
+            suspect.may_be_refused = not self.exemptions.extends_loads
         return self.exemptions.of_changes(suspect.nodes)
 
     def _deposed(self, ending: LoadEnding) -> ClusterNode | None:
@@ -295,7 +295,7 @@ class LastingErrors:
             failure.data[SILENT_NODES] = list(dict.fromkeys(silent))
         if outage.refusal:
             self.note_refusals(failure, outages)
-        if outage.reply.reply_class is ReplyClass.NOT_SENT and not self.exemptions.is_hunted:
+        if outage.reply.reply_class is ReplyClass.NOT_SENT and not self.exemptions.extends_loads:
             return messages.doubted(failure, "that request never reached the service")
         return self._unless_starved(failure, since) if outage.answer is Answer.SILENCE else failure
 
@@ -377,8 +377,8 @@ class LastingErrors:
         return None
 
     def _failure(self, measured: str, broken: Sequence[Suspect]) -> Verdict:
-        if self.exemptions.is_hunted or self.exemptions.config.declaration.is_hunted:
-            return messages.hunted_outage(measured, self.exemptions.healings.topology.nodes())
+        if self.exemptions.extends_loads or self.exemptions.config.strategy.quotes_logs:
+            return messages.outage_with_logs(measured, self.exemptions.healings.topology.nodes())
         window = "during faults" if self.exemptions.minority else "after heal"
         return messages.lasting_error(measured, broken, window)
 

@@ -1,7 +1,7 @@
-"""Extension of the loads in the rounds and at the failure points of a hunt.
+"""Extension of the loads after their faults, if the strategy of the run asks for that.
 
 A workload runs on in short bursts until each of its operations works. Unlike probes, the bursts
-are part of the load, so the checks that follow them in a hunt know what they have written.
+are part of the load, so the checks that follow them know what they have written.
 """
 
 from __future__ import annotations
@@ -93,7 +93,7 @@ class LoadExtension:
     async def check(self, demand: Demand) -> None:
         """Repeat the requests that do not work since the faults, and record if one stays so."""
         healings, now = self.exemptions.healings, self.retries.now
-        if not (self.exemptions.is_hunted and healings.applied) or self.recorder.has_failed:
+        if not (self.exemptions.extends_loads and healings.applied) or self.recorder.has_failed:
             return
         broken = self._broken(demand)
         if not (broken or self._failing_queries(demand)):
@@ -147,7 +147,7 @@ class LoadExtension:
         nodes = self.exemptions.healings.topology.nodes()
         seconds = self.retries.now() - healed
         measured = f"{seconds:.0f} s after the last fault, {problem.description}"
-        verdict = messages.hunted_outage(measured, nodes)
+        verdict = messages.outage_with_logs(measured, nodes)
         asked = [each for each in nodes if each.cluster in problem.clusters]
         if suspect := problem.suspect:
             last = [each for each in asked if each.received(suspect.requests[-1])]
@@ -170,7 +170,7 @@ class LoadExtension:
         return max(min(served, default=last_error), waited_until) - healed
 
     def _healed_at(self, healing: Healing) -> float:
-        """A fault that stays active between the trials of a hunt counts from its start."""
+        """A fault that stays active while the recovery is checked counts from its start."""
         return healing.last_fault if healing.healed_at == math.inf else healing.healed_at
 
     async def _try_again(self, demand: Demand) -> list[_Problem]:
@@ -239,7 +239,7 @@ class LoadExtension:
 
     def _is_excused(self, cluster: str) -> bool:
         nodes = self.exemptions.healings.topology.nodes_of(cluster)
-        if excuse := self.exemptions.of_nodes(nodes, Checked.HUNTED_LOAD, with_workers=True):
+        if excuse := self.exemptions.of_nodes(nodes, Checked.EXTENDED_LOAD, with_workers=True):
             self.exemptions.announce(excuse, cluster)
         return excuse is not None
 

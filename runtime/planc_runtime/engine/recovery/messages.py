@@ -88,8 +88,7 @@ def never_tried(measured: str) -> Verdict:
     return Verdict(Result.INCONCLUSIVE, measured, _WANTED, [advice], kind=ResultKind.NOT_SERVING)
 
 
-def hunted_outage(measured: str, nodes: Iterable[ClusterNode]) -> Verdict:
-    """A hunt keeps no log beside a finding, so the verdict quotes their ends."""
+def outage_with_logs(measured: str, nodes: Iterable[ClusterNode]) -> Verdict:
     logs = ((node.display_name, excerpt(node.save_log())) for node in nodes)
     evidence = [f"the log of {name} ends with: {lines[-1]}" for name, lines in logs if lines]
     return Verdict(Result.FAILED, measured, _WANTED, evidence, kind=ResultKind.NOT_SERVING)

@@ -120,9 +120,8 @@ def _is_ordinary(config: ScenarioConfig) -> bool:
     """Return whether the plan alone says how the run begins, and no search needs its result."""
     declaration, options = config.declaration, config.options
     is_special = Feature.OWN_CLUSTER in declaration.facts.features or declaration.fixture_names
-    has_defect = options.plant or options.control or options.survey
-    is_trial = options.verdict_only or options.points or options.stop_at or options.stack > 1
-    return not (is_special or has_defect or is_trial or options.stays_up)
+    is_changed = options.plant or options.stays_up or options.stack > 1
+    return config.strategy.takes_shortcuts and not (is_special or is_changed)
 
 
 def _preparation(config: ScenarioConfig) -> str:

@@ -183,10 +183,7 @@ class Recorder:
 
     def check_failed(self, location: SourceLocation | None) -> None:
         """End the scenario if the caller only asked whether this check fails."""
-        wanted, end = self.config.options.stop_at, self.end_scenario
-        # `xfail` on the scenario excuses only a run that has reached its checks.
-        if self.config.is_in_rounds and not self.is_scenario_marked:
-            wanted = ANY_CHECK
+        wanted, end = self.config.strategy.stop_at, self.end_scenario
         if wanted is None or end is None or self.quiet:
             return
         line, plan = self.config.line(location), self.config.declaration.plan.source
@@ -199,10 +196,11 @@ class Recorder:
         """Handle an unexpected exit. After a fault at a step, it ends a scenario on real servers.
 
         The scenario has failed, and each later check would wait for that node until its bound.
-        A round may start a node again that could not start under a fault, and then check its data.
+        A plan may start a node again that could not start under a fault, and then check its data.
         """
         may_start = "start" in self.config.declaration.facts.faults
-        if self.config.is_in_rounds and started_under_fault and may_start:
+        is_allowed = self.config.strategy.allows_start_under_fault_to_fail
+        if is_allowed and started_under_fault and may_start:
             self.has_deferred_exit = True
             return
         self.check_failed(self.config.declaration.location)

@@ -85,13 +85,10 @@ class KnownSymptoms:
             raise ending from None
 
     def _applies(self) -> bool:
-        """A simulation waits for free. A hunt and a mutation ask which other checks fail too."""
-        config, options = self.config, self.config.options
-        is_hunted = options.verdict_only or config.is_hurried or options.points is not None
-        is_finding = config.declaration.is_hunted
-        is_mutated = options.survey or options.control or options.plant
-        is_exempt = is_hunted or is_finding or is_mutated or traits_of(options.backend).simulated
-        return self.recorder.counts_failures and not is_exempt
+        """A simulation waits for free, and a planted bug should meet all checks."""
+        options = self.config.options
+        is_exempt = options.plant or traits_of(options.backend).simulated
+        return self.recorder.counts_failures and options.strategy.takes_shortcuts and not is_exempt
 
 
 def _is_same(first: Any, second: Any) -> bool:

@@ -16,20 +16,18 @@ from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.monitor.condition_sampler import is_plain
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.statements.known_symptoms import KnownSymptoms
+from planc_runtime.engine.strategy import LONGEST_OVERTIME
 from planc_runtime.engine.temporal_condition_evaluator import EXTENDED_BY, Conditions
 from planc_runtime.errors import PlancError
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.variables import keeps_values
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
-from planc_runtime.session_request import ANY_CHECK
 from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.result_kinds import LATE, UNWATCHED, ResultKind
 
-_MIN_SIMULATED, _MIN_REAL, _MAX_EXTRA = 20.0, 5.0, 60.0
-"""Seconds. Between these limits, the extra time equals the bound."""
-_MAX_AWAITED = 10.0
-"""The limit on real servers outside a hunt, where a user waits and the verdict is settled."""
+_MIN_SIMULATED, _MIN_REAL = 20.0, 5.0
+"""Seconds. Between these and the longest overtime, the extra time equals the bound."""
 _LAST_ATTEMPT = 1.0
 """Seconds for a condition whose extra time has passed before it could be repeated."""
 _ROUNDING = 1e-6
@@ -57,10 +55,10 @@ class MissedDeadlines:
 
     def add(self, expectation: ExpectationSummary, condition: Any, within: float) -> None:
         """Keep watching a condition whose bound has just passed."""
-        options, now = self.config.options, self.conditions.context.now()
-        if options.survey or expectation.kind is not ResultKind.MISSED_DEADLINE:
+        now = self.conditions.context.now()
+        if expectation.kind is not ResultKind.MISSED_DEADLINE:
             return
-        if options.stop_at == ANY_CHECK:
+        if not self.config.strategy.overtime:
             expectation.data = {**expectation.data, UNWATCHED: True}
             return
         if self.conditions.why_in_vain(condition):
@@ -73,12 +71,9 @@ class MissedDeadlines:
             miss.watcher = asyncio.create_task(self._watch(miss))
 
     def _extra_time(self, within: float) -> float:
-        """A hunt needs the result, to tell a late recovery from none."""
-        options, declaration = self.config.options, self.config.declaration
-        if traits_of(options.backend).simulated:
-            return min(max(within, _MIN_SIMULATED), _MAX_EXTRA)
-        is_hunted = options.verdict_only or declaration.is_hunted
-        return min(max(within, _MIN_REAL), _MAX_EXTRA if is_hunted else _MAX_AWAITED)
+        if traits_of(self.config.options.backend).simulated:
+            return min(max(within, _MIN_SIMULATED), LONGEST_OVERTIME)
+        return min(max(within, _MIN_REAL), self.config.strategy.overtime)
 
     async def finish(self, summary: ScenarioSummary) -> bool:
         """Wait for the conditions of a failed scenario. Return whether a result has changed."""

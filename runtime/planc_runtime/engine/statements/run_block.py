@@ -41,7 +41,6 @@ from planc_runtime.results.progress_messages import Phase
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
-from planc_vocabulary.hunt_faults import INTERRUPTED_ACTIONS
 
 if TYPE_CHECKING:
     from planc_runtime.interfaces.suites import RunsSuite
@@ -121,7 +120,7 @@ class BlockTasks:
                 self._recorder.emit_step(action.location, action.describe())
                 await self.injector.perform(action, entry)
         except (StepFailed, Missing) as error:
-            if INTERRUPTED_ACTIONS not in self._recorder.summary.tags:
+            if not self._recorder.config.strategy.gives_up_failed_actions:
                 raise
             self.was_interrupted = True
             self._recorder.summary.remarks.append(f"an action was given up: {error.message}")

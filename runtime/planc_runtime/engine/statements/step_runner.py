@@ -59,7 +59,6 @@ from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary import limits
-from planc_vocabulary.hunt_faults import IN_ROUNDS, INTERRUPTED_ACTIONS
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 
@@ -114,17 +113,13 @@ class StepRunner:
 
     async def take(self, step: Step, *, in_block: bool) -> None:
         """Execute a step that is an action. `in_block` says that waiting would delay others."""
-        options = dict(step.options)
-        # The checks of an action were not written for the faults that interrupt it.
-        may_be_interrupted = (
-            INTERRUPTED_ACTIONS in self._recorder.summary.tags
-            and self._phases.load_since is not None
-        )
-        match step.kind:
-            case "eventually" if may_be_interrupted:
-                await self.wait_until(step.arguments[0], options["within"])
-            case "expect" | "stays" if may_be_interrupted:
+        if self._phases.load_since is not None:
+            if (taken := self._recorder.config.strategy.step_under_load(step)) is None:
                 self._recorder.summary.remarks.append(f"`{step.describe()}` was not checked")
+                return
+            step = taken
+        options = dict(step.options)
+        match step.kind:
             case "call" if DEFAULT_NODES.get():
                 # Outside of `after ready`, a call may be the very thing that a scenario tests.
                 with self._advising(CallCondition(step, "ok")):
@@ -299,8 +294,7 @@ class StepRunner:
                     location, statement_text, verdict, Concern.LIVENESS
                 )
 
-        # A round measures its recovery, and the next round checks the condition again.
-        may_wait = not in_block and IN_ROUNDS not in self._recorder.summary.tags
+        may_wait = not in_block and self._recorder.config.strategy.awaits_late_effects
         with self._context.executing(location), self._controls.check(location, condition):
             async with self._symptoms.limiting(location, condition, seconds):
                 check = self.late_effects.eventually(

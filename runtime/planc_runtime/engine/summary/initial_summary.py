@@ -46,7 +46,7 @@ def initial_summary(
         seed=seed,
         simulator=CURRENT if traits_of(options.backend).simulated else None,
         planted=options.plant,
-        control=options.control,
+        control=options.strategy.defect,
         repeat=test.repeat,
         owner=plan.owner,
         severity=declaration.severity or plan.severity,

@@ -67,7 +67,7 @@ class AppearancePolls:
     dead_source: Callable[[], str]
     """Says why the query can never be answered again, if that is so."""
     is_hurried: bool
-    """Whether the first certain violation ends the check, as in a trial of a hunt."""
+    """Whether the first certain violation ends the check."""
     snapshots: list[Snapshot] = field(default_factory=list)
     error: str = ""
     """The reason why no snapshot is final, if none is."""

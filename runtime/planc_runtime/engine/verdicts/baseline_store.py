@@ -105,7 +105,7 @@ def store_for(config: ScenarioConfig, world: World, recorder: Recorder, text: st
         # Only the first of several repetitions resets the baseline.
         renew=options.new_baseline and summary.repeat == 0,
         # A deliberately broken system, or one without its faults, must not become the baseline.
-        may_save=options.plant is None and options.control is None and not config.comparison_of,
+        may_save=not (options.plant or config.strategy.defect or config.comparison_of),
     )
 
 

@@ -30,7 +30,6 @@ from planc_runtime.plan.actions import Fault
 from planc_runtime.results.summary import FaultSummary, Reason
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary.excuses import UNREAD_CLOCK, Excused
-from planc_vocabulary.failure_rates import UNCONFIRMED
 from planc_vocabulary.faults import CLOCK_SHIFTS
 from planc_vocabulary.implied_checks import FAULTS_WORK, LOAD_IS_ON_TIME, LOAD_IS_SERVED, Has
 from planc_vocabulary.result_kinds import ResultKind
@@ -87,13 +86,8 @@ class InconclusiveReasons:
                 [block for block in self.phases.blocks if not block.lag_checked]
             )
         yield from self._idle_faults()
-        if UNCONFIRMED in self.config.declaration.all_tags:
-            yield Reason(
-                kind=ResultKind.UNCONFIRMED_FINDING,
-                text="this finding has never failed in a replay, so a pass does not show a fix; "
-                "try `--repeat 50` on the version that failed, or delete the tag "
-                f"`{UNCONFIRMED}` to accept a pass",
-            )
+        if doubt := self.config.strategy.doubt_of_pass:
+            yield Reason(kind=ResultKind.UNCONFIRMED_FINDING, text=doubt)
 
     def fault_reasons(self) -> Iterator[Reason]:
         """Yield a reason for each statement whose faults were not applied, or had no effect."""

@@ -23,7 +23,6 @@ from planc_runtime.engine.wiring.evidence import Evidence
 from planc_runtime.engine.wiring.monitoring import Monitoring
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
-from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 
 if TYPE_CHECKING:
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
@@ -75,8 +74,7 @@ def build_checks(
         overload_check,
         config.errors,
     )
-    is_at_point = NEIGHBOURING_STEPS in config.declaration.all_tags
-    overlaps = OverlapCheck(oplog, phases, is_required=not is_at_point)
+    overlaps = OverlapCheck(oplog, phases, is_required=config.strategy.requires_overlaps)
     cross_service = cache(partial(_cross_service_checks, run, evidence, dead_nodes))
     evaluator = ExpectationEvaluator(
         context,
@@ -135,7 +133,7 @@ def _cross_service_checks(
         ReadPace(run.context.now, is_sparing=run.config.is_aimed),
         CrossServiceNotes(run.recorder.summary),
         dead_nodes(),
-        is_hurried=run.config.is_hurried,
+        is_hurried=run.config.strategy.is_hurried,
     )
 
 

@@ -1,4 +1,4 @@
-"""Construction of the interpreter of the scenario body, or of the variant that a hunt needs."""
+"""Construction of the interpreter of the scenario body, or of the variant of its strategy."""
 
 from __future__ import annotations
 
@@ -27,12 +27,9 @@ def build_interpreter(
     statements: Statements,
     recovery: Recovery,
 ) -> Interpreter:
-    options = run.config.options
-    interpreter_of = Interpreter
-    if options.points is not None or options.watch is not None or run.config.is_in_rounds:
-        interpreter_of = optional_parts.hunt_interpreter(
-            run, monitoring, checks, statements, recovery
-        )
+    interpreter_of: Callable[..., Interpreter] = Interpreter
+    if variant := run.config.strategy.interpreter:
+        interpreter_of = variant(run, monitoring, checks, statements, recovery)
     return interpreter_of(
         run.config,
         run.context,

@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import dataclass
 from functools import partial
 
-from planc_host import optional_parts
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.calls.default_cluster import DefaultCluster
 from planc_runtime.engine.calls.executor import CallExecutor
@@ -38,8 +37,7 @@ class Requests:
 
 def build_requests(run: RunState, monitoring: Monitoring) -> Requests:
     config, topology, context, faults = run.config, run.topology, run.context, run.faults
-    has_controls = config.options.survey or config.options.control is not None
-    controls: ControlHooks = optional_parts.controller(run) if has_controls else ControlHooks()
+    controls = config.strategy.hooks(run) if config.strategy.hooks else ControlHooks()
     certificates = Certificates(config, topology)
     logins = SecondLogins(run.oplog, run.phases, faults)
     client_factory = ClientFactory(

@@ -25,7 +25,6 @@ from planc_runtime.engine.wiring.monitoring import Monitoring
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.faults.injector import FaultInjector
-from planc_vocabulary.hunt_faults import RESTORED_FILES
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,5 +107,5 @@ def _node_listener(
         HookRunner(run.context, monitoring.commands, monitoring.readiness).run,
         run.observations.changed,
         group_names.follow_role,
-        RESTORED_FILES in run.config.declaration.all_tags,
+        run.config.strategy.restores_files,
     )

@@ -1,5 +1,6 @@
 """The trials of `planc hunt` at failure points, which follow each other in one running cluster.
 
+trial_strategy      tells the engine what any trial of a hunt needs
 trial_loop          runs the plan's `repeat` once for each trace and each trial
 load_tracer         traces the plan's whole load instead; explorer is the base of both
 point_probe         traces an operation or a start, and executes the `TrialStep`s of a trial

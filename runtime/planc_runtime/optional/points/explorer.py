@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Iterator, Mapping
+from pathlib import Path
 from typing import Any
 
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -25,12 +26,11 @@ _UNSEEN_FILES = (Unseen.MAPPED_FILE, Unseen.NATIVE_IO)
 
 
 class Explorer(QuickChecks):
-    def __init__(self, probe: PointProbe, recovery: Recovery, *parts: Any) -> None:
+    def __init__(self, probe: PointProbe, recovery: Recovery, path: Path, *parts: Any) -> None:
         super().__init__(*parts)
         self._probe = probe
         self._recovery = recovery
-        assert self._config.options.points is not None
-        self._path = self._config.options.points
+        self._path = path
         self._state = Exploration.read(self._path)
         self._is_quick = False
         self._mapping: set[str] = set()

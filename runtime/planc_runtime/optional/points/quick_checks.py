@@ -42,8 +42,12 @@ class HeldCheck:
 
 
 class QuickChecks(Interpreter):
-    def __init__(self, cross_service_checks: CrossServiceChecks, *parts: Any) -> None:
+    def __init__(
+        self, watch: float | None, cross_service_checks: CrossServiceChecks, *parts: Any
+    ) -> None:
         super().__init__(*parts)
+        self._watch = watch
+        """The most seconds for which an invariant across services is watched once it holds."""
         self._cross_service_checks = cross_service_checks
         self._waited_until = 0.0
         """The time until which a check last had to wait."""
@@ -56,7 +60,7 @@ class QuickChecks(Interpreter):
     async def _expect(
         self, location: SourceLocation, expectation: Any, window: Window | None
     ) -> None:
-        line, watch = self._config.line(location), self._config.options.watch
+        line, watch = self._config.line(location), self._watch
         is_quick = self._is_quick_at(line)
         if not isinstance(expectation, Appears | Agrees) or not (is_quick or watch is not None):
             return await self._steps.expect(location, expectation, window)

@@ -11,6 +11,7 @@ from planc_runtime.engine.wiring.checks import Checks
 from planc_runtime.engine.wiring.monitoring import Monitoring
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.engine.wiring.statements import Statements
+from planc_vocabulary.hunt_faults import IN_ROUNDS
 
 
 def interpreter_variant(
@@ -19,10 +20,12 @@ def interpreter_variant(
     checks: Checks,
     statements: Statements,
     recovery: Recovery,
+    *,
+    watch: float | None = None,
 ) -> Callable[..., Interpreter]:
+    """See `QuickChecks` for `watch`."""
     # Each trial is a new process, so it imports only its own variant.
-    options = run.config.options
-    if options.points is not None:
+    if (exploration := run.config.strategy.journal) is not None:
         from planc_runtime.optional.points.load_tracer import LoadTracer
         from planc_runtime.optional.points.point_probe import PointProbe
         from planc_runtime.optional.points.trial_loop import TrialLoop
@@ -38,13 +41,13 @@ def interpreter_variant(
             statements.blocks,
             statements.waiter,
         )
-        is_load = Exploration.read(options.points).assignment.is_load
+        is_load = Exploration.read(exploration).assignment.is_load
         explorer_of: Callable[..., Interpreter] = LoadTracer if is_load else TrialLoop
-        return partial(explorer_of, probe, recovery, checks.cross_service())
-    if run.config.is_in_rounds:
+        return partial(explorer_of, probe, recovery, exploration, watch, checks.cross_service())
+    if IN_ROUNDS in run.config.declaration.all_tags:
         from planc_runtime.optional.points.round_checks import RoundChecks
 
-        return partial(RoundChecks, recovery, checks.cross_service())
+        return partial(RoundChecks, recovery, watch, checks.cross_service())
     from planc_runtime.optional.points.quick_checks import QuickChecks
 
-    return partial(QuickChecks, checks.cross_service())
+    return partial(QuickChecks, watch, checks.cross_service())

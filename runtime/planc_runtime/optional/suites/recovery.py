@@ -77,7 +77,9 @@ class SuiteRecovery:
         """Repeat a command until it passes, and record the verdict."""
         healings = self.exemptions.healings
         has_new_faults = suite.is_load and len(healings.faults.all) > self._judged_faults[suite]
-        if suite.has_failed or not (suite in self._pending or (suite.is_hunted and has_new_faults)):
+        if suite.has_failed or not (
+            suite in self._pending or (suite.judges_each_test and has_new_faults)
+        ):
             return None
         self._pending.discard(suite)
         self._judged_faults[suite] = len(healings.faults.all)
@@ -91,7 +93,7 @@ class SuiteRecovery:
             after = f"{self.retries.now() - healed:.0f} s after the last fault"
             after += f", when {dead}" if (dead := healings.topology.all_dead(nodes)) else ""
             verdict = suite.failure(last, f"{after}, ", missed)
-            verdict = await self._controlled(suite, verdict) if suite.is_hunted else verdict
+            verdict = await self._controlled(suite, verdict) if suite.judges_each_test else verdict
         else:
             verdict = suite.verdict_without_failures(last)
         if suite.baseline.left_out and verdict.result is Result.PASSED:
@@ -173,6 +175,6 @@ class SuiteRecovery:
 
 def _has_held(suite: SuiteRunner, since_heal: list[Execution]) -> bool:
     """Return whether passes are a recovery. A hunt runs the command again after its next fault."""
-    passes = 1 if suite.is_hunted or not suite.faults.all else _PASSES
+    passes = 1 if suite.judges_each_test or not suite.faults.all else _PASSES
     last = since_heal[-passes:]
     return len(last) == passes and (suite.is_judged_by_test or not any(map(suite.missed_in, last)))

@@ -80,8 +80,8 @@ class SuiteRunner:
         return self.command.suite.name
 
     @property
-    def is_hunted(self) -> bool:
-        return self.command.config.declaration.is_hunted
+    def judges_each_test(self) -> bool:
+        return self.command.config.strategy.judges_each_test
 
     @property
     def cluster(self) -> str:
@@ -97,7 +97,7 @@ class SuiteRunner:
         self.is_load, self.executions = is_load, []
         if not self.history:
             self.passes.earlier_results = [*self.recorder.summary.expectations]
-        if self.is_hunted:
+        if self.judges_each_test:
             await self._sample(2 if is_load or has_statements else 0)
         elif is_load and has_statements and not (self.faults.all or self.baseline.executions):
             self._judge_first(await self.execute())
@@ -122,13 +122,13 @@ class SuiteRunner:
         again after the faults.
         """
         self._may_meet_fault = False
-        if self.is_hunted:
+        if self.judges_each_test:
             await self._sample(0)
         elif self.is_load:
             self._judge_load(faults, recovery_bound(nodes))
         else:
             self._judge(self.executions[-1])
-        return self.is_hunted or self.is_load
+        return self.judges_each_test or self.is_load
 
     async def execute(self) -> Execution:
         execution = await self.command.execute(self._is_overdue, on_traffic=self._notice_start)
@@ -155,7 +155,7 @@ class SuiteRunner:
         seconds, declared = _TIMEOUT, self.command.suite.timeout
         if declared is not None:
             seconds = number(declared, self.command.context.scope())
-        elif self._slowest and self.faults.all and (self.is_load or self.is_hunted):
+        elif self._slowest and self.faults.all and (self.is_load or self.judges_each_test):
             seconds = _HANG_FACTOR * self._slowest + _HANG_MARGIN
         return Patience(self.overload, start, seconds).is_over(self._now())
 
@@ -199,7 +199,7 @@ class SuiteRunner:
     def _pass(self, execution: Execution) -> Verdict:
         self.passes.rest_on(execution.claimed)
         remarks = [*doubts.remarks_on(execution, self.command.suite)]
-        if not (self.is_load or self.is_hunted):
+        if not (self.is_load or self.judges_each_test):
             for each in fault_meeting.faults_since(self.faults.all, self._block_start):
                 remarks += fault_meeting.qualifications(each, execution.traffic, self.name)
         return Verdict(Result.PASSED, _passed(execution), remarks=remarks)
@@ -259,7 +259,7 @@ class SuiteRunner:
     @property
     def is_judged_by_test(self) -> bool:
         """Outside a hunt, all tests must pass in one execution."""
-        return self.is_hunted and bool(self.baseline.executions)
+        return self.judges_each_test and bool(self.baseline.executions)
 
     def missed_in(self, execution: Execution) -> set[str]:
         """Return the tests that had to pass in an execution, and did not."""
@@ -281,7 +281,7 @@ class SuiteRunner:
         self.has_failed |= verdict.result is not Result.PASSED
         # A hunt recognizes the same violation by its text, whichever load has shown it.
         text = f"{self.name} passes again"
-        if self.is_hunted:
+        if self.judges_each_test:
             self.recorder.record_implicit(text, verdict, site.concern, site.location)
         else:
             with self.controls.check(site.location, site.check):

@@ -42,7 +42,7 @@ async def verify_passes(
     for runner in runners:
         runner.passes.entries.clear()
     # A hunt adds checks of its own, but only requests can show that a service works again.
-    optional = [each for each in blind if has_clients or not each.is_hunted]
+    optional = [each for each in blind if has_clients or not each.judges_each_test]
     loads = [each for each in optional if _is_only_load(each, withdrawn[each])]
     for runner, found in blind.items():
         reason = f"it also passed {found.circumstance}"
@@ -55,7 +55,7 @@ async def verify_passes(
             continue
         measured = f"the command cannot fail: {reason}; {_ADVICE}"
         verdict = found.execution.verdict(Result.INCONCLUSIVE, measured)
-        if runner.is_hunted:
+        if runner.judges_each_test:
             verdict = replace(verdict, kind=ResultKind.SUITE_UNUSABLE)
         for site in withdrawn[runner]:
             runner.record(verdict, site)
