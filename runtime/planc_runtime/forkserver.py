@@ -55,7 +55,7 @@ PRELOADED = (
     "planc_runtime.engine.run",
     "planc_runtime.engine.saved_findings",
     "planc_runtime.engine.usercode.remote_transport",
-    "planc_runtime.engine.verdicts.cross_service_checks",
+    "planc_runtime.engine.watches.cross_service_checks",
     "planc_runtime.parent_watchdog",
     "planc_runtime.detection_power",
     "planc_runtime.pytest_plugin",

@@ -29,7 +29,7 @@ from planc_runtime.checkers.probe_evidence import on_route, probe_histories
 from planc_runtime.checkers.sessions.across_restarts import in_sessions
 from planc_runtime.checkers.transactions.levels import LEVELS
 from planc_runtime.detection_power import with_power
-from planc_runtime.engine.verdicts.fault_evidence_checks import (
+from planc_runtime.engine.judge.fault_evidence import (
     durable_across,
     faults_of,
     holds_across,

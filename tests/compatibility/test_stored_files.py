@@ -13,7 +13,7 @@ from planc.execution.impact.line_coverage_store import load_measurements
 from planc.optional.hunt.corpus import Corpus
 from planc.optional.init.printing.merging.checksums import Checksums
 from planc_formats.migrations import upgrade_trends
-from planc_runtime.engine.verdicts.baseline_store import BaselineStore
+from planc_runtime.engine.evidence.baseline_store import BaselineStore
 from planc_runtime.history.loader import read_histories
 from planc_runtime.report.trend_store import SCHEMA
 from planc_runtime.results.events import FaultEvent, read_events

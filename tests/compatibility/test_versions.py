@@ -6,8 +6,8 @@ from contextlib import closing
 
 import pytest
 
+from planc_runtime.engine.evidence.baseline_store import BaselineStore, Runs
 from planc_runtime.engine.state.event_log import EventLog
-from planc_runtime.engine.verdicts.baseline_store import BaselineStore, Runs
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.recheck import CannotRun, read

@@ -7,7 +7,7 @@ pyproject.toml lists the layers.
 
 `run.py` gives a scenario its stress run and its declared run, and `repeated_runs.py` repeats one
 whose result cannot stand. `statements/` interprets the scenario's body, `loads/` runs its
-workloads, `evidence/` sends the requests that checks need, and `verdicts/` and `recovery/` judge
+workloads, `evidence/` sends the requests that checks need, and `judge/` and `recovery/` judge
 the result. `state/` and `nodes/` hold the state of the run. Faults are injected by
 `planc_runtime/faults`, which does not import the engine.
 """

@@ -14,6 +14,8 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
+from planc_runtime.engine.explain.idle_clusters import describe_idle_clusters
+from planc_runtime.engine.judge.exposure import Reach
 from planc_runtime.engine.monitor.monitors import Monitors
 from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
 from planc_runtime.engine.nodes.template_rendering import number
@@ -31,13 +33,11 @@ from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.summary.early_endings import is_scenario_error, record_error
-from planc_runtime.engine.summary.idle_clusters import describe_idle_clusters
 from planc_runtime.engine.summary.outcome import ScenarioOutcome
 from planc_runtime.engine.summary.recorded_tokens import recorded_tokens
 from planc_runtime.engine.usercode.dispatcher import UserCode
-from planc_runtime.engine.verdicts.crash_loops import CrashLoops
-from planc_runtime.engine.verdicts.hand_back_check import check_hand_back
-from planc_runtime.engine.verdicts.reach import Reach
+from planc_runtime.engine.watches.crash_loops import CrashLoops
+from planc_runtime.engine.watches.hand_back_check import check_hand_back
 from planc_runtime.errors import (
     Aborted,
     Inconclusive,
@@ -321,9 +321,9 @@ class Lifecycle:
         )
         if is_unread or summary.verdict in AS_EXPECTED or not self.topology.world.real_time:
             return
-        from planc_runtime.engine.summary.hanging_nodes import hanging_nodes
+        from planc_runtime.engine.explain.hanging_nodes import hanging_nodes
 
         if hung := hanging_nodes(self.topology.nodes(), summary, self.oplog.history.operations):
-            from planc_runtime.engine.summary.hang_traces import describe_hangs
+            from planc_runtime.engine.explain.hang_traces import describe_hangs
 
             summary.stacks = await describe_hangs(hung, self.config)

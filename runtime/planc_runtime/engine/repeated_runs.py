@@ -16,7 +16,7 @@ from planc_runtime.engine.scenario_folder import (
 )
 from planc_runtime.engine.single_run import run_once
 from planc_runtime.engine.state.run_notes import IS_REFUSAL
-from planc_runtime.engine.verdicts.finished_run import FinishedRun
+from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict

@@ -23,8 +23,8 @@ from planc_runtime.engine.single_run import run_once
 from planc_runtime.engine.state.failed_systems import remember_failure
 from planc_runtime.engine.strategy import OnlyRun
 from planc_runtime.engine.summary.early_endings import record_failed_clean_up
+from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.engine.summary.initial_summary import initial_summary
-from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.errors import NotSupported
 from planc_runtime.history.verdict import Result
 from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -217,6 +217,6 @@ def run_alone(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -
     if summary.skip:
         raise NotSupported(summary.backend, summary.because)
     if summary.verdict is not ScenarioVerdict.PASSED:
-        from planc_runtime.engine.summary.failure_message import ScenarioFailed
+        from planc_runtime.engine.explain.failure_message import ScenarioFailed
 
         raise ScenarioFailed(summary)

@@ -38,8 +38,8 @@ from planc_runtime.engine.state.known_mistakes import refuse_known_mistake, reme
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.stopwatch import Stopwatch
 from planc_runtime.engine.summary.early_endings import Excluded, is_scenario_error, record_error
+from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.engine.summary.initial_summary import write_masked
-from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.engine.wiring import assemble
 from planc_runtime.engine.work_folder import WorkFolder, work_folder
 from planc_runtime.errors import BackendMissing, CannotRun, NotInstalled, NotSupported

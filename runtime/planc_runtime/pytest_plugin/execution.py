@@ -136,7 +136,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> object:
     declaration = declaration_of(pyfuncitem)
     if declaration is None:
         return None
-    from planc_runtime.engine.summary.failure_message import ScenarioFailed
+    from planc_runtime.engine.explain.failure_message import ScenarioFailed
     from planc_runtime.results.summary import ScenarioVerdict, known_bugs_of
 
     if request_of(pyfuncitem.config).skip_known_bugs:
@@ -527,7 +527,7 @@ def _with_directory(item: pytest.Item, summary: ScenarioSummary) -> ScenarioSumm
 
 
 def _is_verdict(error: BaseException) -> bool:
-    from planc_runtime.engine.summary.failure_message import ScenarioFailed
+    from planc_runtime.engine.explain.failure_message import ScenarioFailed
 
     return isinstance(error, ScenarioFailed)
 
@@ -541,7 +541,7 @@ def _representation(item: pytest.Item, summary: ScenarioSummary) -> Any:
         ReprTraceback,
     )
 
-    from planc_runtime.engine.summary.failure_message import headline, render
+    from planc_runtime.engine.explain.failure_message import headline, render
 
     entry = ReprEntryNative([render(_with_directory(item, summary)) + "\n"])
     crash = ReprFileLocation(str(item.path), (item.location[1] or 0) + 1, headline(summary))

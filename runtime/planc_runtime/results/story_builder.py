@@ -1,7 +1,7 @@
 """Builder of a failure's story from its stored result.
 
 It needs no history and no logs. The engine adds what only a run knows in
-`engine.summary.story_details`.
+`engine.explain.story_details`.
 """
 
 from __future__ import annotations

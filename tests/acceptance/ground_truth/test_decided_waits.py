@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from planc_runtime.engine.statements import missed_deadlines
-from planc_runtime.engine.verdicts import finished_run
+from planc_runtime.engine.summary import finished_run
 
 from .recovery_cases import BROKEN, WORKS_AGAIN, Case, has_not_recovered, report
 from .runner import run_plan

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from planc_runtime.engine import run, single_run
-from planc_runtime.engine.verdicts import finished_run
+from planc_runtime.engine.summary import finished_run
 from planc_runtime.pytest_plugin.starved_runs import lack_of_cpu
 
 from .recovery_cases import WORKS_AGAIN, Case, has_not_recovered

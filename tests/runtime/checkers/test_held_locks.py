@@ -3,7 +3,7 @@
 import pytest
 
 from planc_runtime.checkers.durability_coverage_check import Fault
-from planc_runtime.engine.verdicts.fault_evidence_checks import locked_across
+from planc_runtime.engine.judge.fault_evidence import locked_across
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from planc_runtime.interfaces.reply_class import ReplyClass
 

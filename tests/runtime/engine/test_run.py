@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from tests.runtime.faults.conftest import TalkingProject
 
-from planc_runtime.engine.summary.failure_message import ScenarioFailed
+from planc_runtime.engine.explain.failure_message import ScenarioFailed
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 pytestmark = pytest.mark.process

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.engine.verdicts import rejected_load
+from planc_runtime.engine.judge import rejected_load
 
 from .conftest import Project
 from .server import BASIC, TOKEN

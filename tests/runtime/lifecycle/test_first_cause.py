@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from planc_runtime.engine.summary.failure_message import headline
+from planc_runtime.engine.explain.failure_message import headline
 from planc_runtime.report import in_short
 from planc_runtime.report.plain_text import describe
 from planc_runtime.results.failure_text import failure_text

@@ -11,7 +11,7 @@ import pytest
 from planc_runtime.checkers.log_backtraces import last_message
 from planc_runtime.checkers.stack_dump_parser import Frame, StackTrace
 from planc_runtime.code_coverage.source_tree import SourceTree
-from planc_runtime.engine.summary.hang_traces import describe_hangs, grouped_stack_traces
+from planc_runtime.engine.explain.hang_traces import describe_hangs, grouped_stack_traces
 from planc_runtime.interfaces.stack_dumps import StackDump
 from planc_vocabulary.source_languages import Language
 from support.coverage_projects import planc, reported, require_tools, shell, write

@@ -5,7 +5,7 @@ Each measure has a row in `planc_vocabulary.measures`, and a function of the sam
 `checkers.measures.registry` that returns a `Measurement`. A verdict compares only its `interval`,
 in `checkers.measures.interval_comparison`; its `value` is for tables and trends.
 
-`engine.verdicts.overload_correction` evaluates each measure again for a busy host.
+`engine.judge.overload_correction` evaluates each measure again for a busy host.
 """
 
 from __future__ import annotations

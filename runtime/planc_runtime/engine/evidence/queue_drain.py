@@ -68,7 +68,7 @@ class QueueDrain:
                 await self._dequeue_all(consumer, consumer.endpoints, set(queue.takes), deadline)
         if not any(queue.missing() for queue, _ in self._queues()):
             return
-        from planc_runtime.engine.evidence.interrupted_takes import are_accounted_for
+        from planc_runtime.engine.judge.interrupted_takes import are_accounted_for
 
         if are_accounted_for(self.oplog.history, self.faults.at_steps()):
             return

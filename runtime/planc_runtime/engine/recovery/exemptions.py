@@ -11,6 +11,7 @@ from math import inf
 from typing import TYPE_CHECKING
 
 from planc_runtime.engine.clients.answers import depends_on_state
+from planc_runtime.engine.judge.outage_claims import CLAIMS_ERRORS, CLAIMS_OUTAGE, OUTAGE_OF
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.recovery.healing import Healings, has_exited
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -20,7 +21,6 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.strategy import Extension
-from planc_runtime.engine.verdicts.outage_claims import CLAIMS_ERRORS, CLAIMS_OUTAGE, OUTAGE_OF
 from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.plan.entities import Client, Workload

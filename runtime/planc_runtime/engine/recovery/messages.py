@@ -7,12 +7,12 @@ from dataclasses import replace
 
 from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.engine.clients.answers import Answer
+from planc_runtime.engine.judge.rejected_load import describe_errors
 from planc_runtime.engine.nodes.log_tail import excerpt
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.recovery.probes import Outage
 from planc_runtime.engine.recovery.suspects import Suspect, answers_to, is_served
 from planc_runtime.engine.state.run_notes import RecoveryBound
-from planc_runtime.engine.verdicts.rejected_load import describe_errors
 from planc_runtime.history.verdict import Result, Verdict
 from planc_vocabulary.implied_checks import WORKS_AGAIN
 from planc_vocabulary.phrases import plural

@@ -9,12 +9,12 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.checkers.measures.interval_comparison import Bounds, decide
+from planc_runtime.engine.judge.measures import MeasureChecks
 from planc_runtime.engine.monitor.condition_sampler import Sample, sample_condition
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.temporal_condition_evaluator import Conditions, evidence
-from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
 from planc_runtime.errors import Aborted, Inconclusive, PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults, uninterruptible
 from planc_runtime.history.verdict import Concern, Result, Verdict

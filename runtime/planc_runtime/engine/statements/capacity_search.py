@@ -15,11 +15,11 @@ from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from planc_runtime.engine.judge.run_doubts import InconclusiveReasons
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.backlog_drain import BacklogDrain
-from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
 from planc_runtime.errors import StepFailed
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.text_conversion import scalar_text

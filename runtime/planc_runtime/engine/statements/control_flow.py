@@ -18,10 +18,10 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
+from planc_runtime.engine.statements.expectation_kinds import has_measure
 from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.engine.statements.value_taker import ValueTaker
 from planc_runtime.engine.temporal_condition_evaluator import Conditions, InvariantMonitor, evidence
-from planc_runtime.engine.verdicts.expectation_kinds import has_measure
 from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.plan.actions import At, Step
 from planc_runtime.plan.call_conditions import CallCondition

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.engine.inputs.generator_client import generator_request
+from planc_runtime.engine.judge.run_doubts import InconclusiveReasons
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -15,7 +16,6 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.backlog_drain import BacklogDrain
 from planc_runtime.engine.usercode.dispatcher import UserCode
-from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
 from planc_runtime.interfaces.backend import World
 from planc_runtime.plan import declaration_builders
 from planc_runtime.plan.expr import Expr

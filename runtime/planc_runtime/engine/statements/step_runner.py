@@ -17,6 +17,7 @@ from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
 from planc_runtime.engine.clients.not_found_tracker import is_not_found
 from planc_runtime.engine.control_hooks import ControlHooks
+from planc_runtime.engine.judge.measured_runs import note_judgement
 from planc_runtime.engine.loads.operation_proof import OperationProof
 from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -24,13 +25,8 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_notes import UNMEASURED, RecoveryBound
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.statements.late_effects import LateEffects
-from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
-from planc_runtime.engine.statements.open_properties import OpenProperties
-from planc_runtime.engine.statements.starting_nodes import StartingNodes
-from planc_runtime.engine.temporal_condition_evaluator import Conditions
-from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator, needs_checker
-from planc_runtime.engine.verdicts.expectation_kinds import (
+from planc_runtime.engine.statements.claim_builder import ExpectationEvaluator, needs_checker
+from planc_runtime.engine.statements.expectation_kinds import (
     before_faults,
     claim_of,
     compares_data,
@@ -40,8 +36,12 @@ from planc_runtime.engine.verdicts.expectation_kinds import (
     limits_errors,
     recovery_limit,
 )
-from planc_runtime.engine.verdicts.load_errors import has_only_race_errors
-from planc_runtime.engine.verdicts.measured_runs import note_judgement
+from planc_runtime.engine.statements.late_effects import LateEffects
+from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
+from planc_runtime.engine.statements.open_properties import OpenProperties
+from planc_runtime.engine.statements.starting_nodes import StartingNodes
+from planc_runtime.engine.summary.load_errors import has_only_race_errors
+from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.errors import UserCodeFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.target_resolver import drawn
@@ -64,7 +64,7 @@ from planc_vocabulary.scenario_runs import Run
 
 if TYPE_CHECKING:
     from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
-    from planc_runtime.engine.verdicts.leak_checks import LeakChecks
+    from planc_runtime.engine.watches.leak_checks import LeakChecks
 
 
 class StepRunner:

@@ -6,10 +6,10 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from planc_runtime.engine.judge.exposure import OVERLAPS
 from planc_runtime.engine.state.run_notes import UNMEASURED, UNRECOVERED, RunNotes
+from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.engine.summary.verdict_text import explain_results
-from planc_runtime.engine.verdicts.finished_run import FinishedRun
-from planc_runtime.engine.verdicts.reach import OVERLAPS
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.failure_text import failures_of
 from planc_runtime.results.summary import (

@@ -9,6 +9,8 @@ from math import inf
 from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Log
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.clients.second_logins import SecondLogins
+from planc_runtime.engine.explain.http_warnings import status_remarks
+from planc_runtime.engine.judge.run_doubts import InconclusiveReasons, lag_p99
 from planc_runtime.engine.loads.operation_proof import OperationProof
 from planc_runtime.engine.monitor.merged_log import LINE_TIMES, POLLED_TIMES
 from planc_runtime.engine.monitor.status_poller import Observer
@@ -20,15 +22,13 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.summary.early_endings import record_skip
-from planc_runtime.engine.summary.verdict_text import explain_results, refusal
-from planc_runtime.engine.verdicts.http_warnings import status_remarks
-from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
-from planc_runtime.engine.verdicts.load_errors import (
+from planc_runtime.engine.summary.load_errors import (
     count_errors,
     count_turned_away,
     failed_commands,
 )
-from planc_runtime.engine.verdicts.replaced_pods import untested_replacements
+from planc_runtime.engine.summary.verdict_text import explain_results, refusal
+from planc_runtime.engine.watches.replaced_pods import untested_replacements
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
 from planc_runtime.history.verdict import Result
@@ -117,7 +117,7 @@ class ScenarioOutcome:
         # With `allow idle-faults`, no line can be about the effect of a fault.
         if not missed or self.config.declaration.idle_faults:
             return ending
-        from planc_runtime.engine.verdicts.unapplied_faults import doubt_later_failures
+        from planc_runtime.engine.judge.unapplied_faults import doubt_later_failures
 
         doubted = doubt_later_failures(summary, missed, self.recorder.notes)
         # Only the step that has ended the run has no time.
@@ -186,8 +186,8 @@ class ScenarioOutcome:
         """Add the story of each result that decides the verdict, and all that the nodes logged."""
         # Imported late, because a run that passes does not need it.
         from planc_runtime.checkers.logged_errors import summarize_errors
-        from planc_runtime.engine.summary.story_details import Period, StoryDetails
-        from planc_runtime.engine.summary.violation_log_lines import lines_near
+        from planc_runtime.engine.explain.story_details import Period, StoryDetails
+        from planc_runtime.engine.explain.violation_log_lines import lines_near
 
         summary, folder = self.recorder.summary, self.config.folder
         # Beside a failure, an undecided check needs no logs.
@@ -273,7 +273,7 @@ class ScenarioOutcome:
 
     def _mention_expected_exits(self, periods: Sequence[tuple[float, float]]) -> None:
         """List the exits that the plan caused or allowed, if they are near a failure or final."""
-        from planc_runtime.engine.summary.expected_exits import describe_expected_exits
+        from planc_runtime.engine.explain.expected_exits import describe_expected_exits
 
         summary = self.recorder.summary
         down = {each.display_name for each in self.topology.nodes() if not each.running}
@@ -317,7 +317,7 @@ class ScenarioOutcome:
         self.recorder.notes.errors = count_errors(self.oplog, self.faults)
         if self.topology.world.real_time and not self.topology.key_suffix:
             # Imported late, because a simulation does not need it.
-            from planc_runtime.engine.verdicts.leftover_data import began_with_data
+            from planc_runtime.engine.summary.leftover_data import began_with_data
 
             self.recorder.notes.began_with_data = began_with_data(self.oplog.history)
         summary.remarks += self.recorder.notes.remarks

@@ -9,13 +9,13 @@ from __future__ import annotations
 from dataclasses import replace
 
 from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
+from planc_runtime.engine.explain.meetings import Meetings
+from planc_runtime.engine.judge.exposure import Reach
 from planc_runtime.engine.lifecycle import Lifecycle
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.summary.outcome import ScenarioOutcome
-from planc_runtime.engine.verdicts.crash_loops import CrashLoops
-from planc_runtime.engine.verdicts.meetings import Meetings
-from planc_runtime.engine.verdicts.reach import Reach
+from planc_runtime.engine.watches.crash_loops import CrashLoops
 from planc_runtime.engine.wiring.checks import Checks, build_checks
 from planc_runtime.engine.wiring.evidence import Evidence, build_evidence
 from planc_runtime.engine.wiring.interpreter import build_hold, build_interpreter

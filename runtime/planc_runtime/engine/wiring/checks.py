@@ -8,17 +8,17 @@ from functools import cache, partial
 from typing import TYPE_CHECKING
 
 from planc_runtime.engine.control_hooks import ControlHooks
+from planc_runtime.engine.judge.exposure import OverlapCheck
+from planc_runtime.engine.judge.measures import MeasureChecks
+from planc_runtime.engine.judge.overload_correction import OverloadCheck
+from planc_runtime.engine.judge.properties import HistoryChecks
+from planc_runtime.engine.judge.run_doubts import InconclusiveReasons
 from planc_runtime.engine.monitor.absences import is_down_for_good
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
+from planc_runtime.engine.statements.claim_builder import ExpectationEvaluator
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
-from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
-from planc_runtime.engine.verdicts.history_checks import HistoryChecks
-from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
-from planc_runtime.engine.verdicts.log_checks import LogChecks
-from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
-from planc_runtime.engine.verdicts.overload_correction import OverloadCheck
-from planc_runtime.engine.verdicts.reach import OverlapCheck
+from planc_runtime.engine.watches.log_checks import LogChecks
 from planc_runtime.engine.wiring.evidence import Evidence
 from planc_runtime.engine.wiring.monitoring import Monitoring
 from planc_runtime.engine.wiring.requests import Requests
@@ -26,9 +26,9 @@ from planc_runtime.engine.wiring.state import RunState
 
 if TYPE_CHECKING:
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
-    from planc_runtime.engine.verdicts.baseline_comparison import Baselines
-    from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
-    from planc_runtime.engine.verdicts.leak_checks import LeakChecks
+    from planc_runtime.engine.judge.baseline_comparison import Baselines
+    from planc_runtime.engine.watches.cross_service_checks import CrossServiceChecks
+    from planc_runtime.engine.watches.leak_checks import LeakChecks
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,8 +119,8 @@ def _cross_service_checks(
 ) -> CrossServiceChecks:
     # Imported late, because few scenarios need them.
     from planc_runtime.engine.calls.read_pace import ReadPace
-    from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
-    from planc_runtime.engine.verdicts.cross_service_notes import CrossServiceNotes
+    from planc_runtime.engine.watches.cross_service_checks import CrossServiceChecks
+    from planc_runtime.engine.watches.cross_service_notes import CrossServiceNotes
 
     return CrossServiceChecks(
         run.context,
@@ -145,7 +145,7 @@ def _dead_nodes(run: RunState, requests: Requests) -> DeadNodes:
 
 
 def _baselines(run: RunState) -> Baselines:
-    from planc_runtime.engine.verdicts.baseline_comparison import Baselines
+    from planc_runtime.engine.judge.baseline_comparison import Baselines
 
     return Baselines(run.config, run.world, run.context, run.recorder, run.phases)
 
@@ -153,7 +153,7 @@ def _baselines(run: RunState) -> Baselines:
 def _leak_checks(run: RunState, observer: Observer, controls: ControlHooks) -> LeakChecks:
     # Imported late, because few scenarios need them.
     from planc_runtime.engine.monitor.level_sampler import LevelSampler
-    from planc_runtime.engine.verdicts.leak_checks import LeakChecks
+    from planc_runtime.engine.watches.leak_checks import LeakChecks
 
     sampler = LevelSampler(run.context, run.topology, observer)
     return LeakChecks(sampler, run.recorder, controls, run.time_limit)

@@ -29,8 +29,8 @@ from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.starting_nodes import StartingNodes
 from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.engine.statements.value_taker import ValueTaker
+from planc_runtime.engine.summary.load_errors import count_turned_away
 from planc_runtime.engine.upgrades.upgrader import Upgrader
-from planc_runtime.engine.verdicts.load_errors import count_turned_away
 from planc_runtime.engine.wiring.checks import Checks
 from planc_runtime.engine.wiring.evidence import Evidence
 from planc_runtime.engine.wiring.monitoring import Monitoring

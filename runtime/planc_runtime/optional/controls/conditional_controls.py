@@ -1,7 +1,7 @@
 """Derivation of the conditional defects that an expectation must detect, from its plain ones.
 
 A condition concerns a scenario only if the scenario sets it up, with several clients that write or
-with a restart under load. The counts are those of the verdict (`engine.verdicts.reach`).
+with a restart under load. The counts are those of the verdict (`engine.judge.exposure`).
 """
 
 from __future__ import annotations

@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from planc_runtime.engine.judge.run_doubts import InconclusiveReasons
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.recovery.commands import CommandRecovery
@@ -16,7 +17,6 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.statements.interpreter import Interpreter
-from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
 from planc_runtime.errors import CannotRun
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.verdict import Result

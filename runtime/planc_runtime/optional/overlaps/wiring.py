@@ -7,7 +7,7 @@ from contextlib import AsyncExitStack, closing, suppress
 from functools import partial
 
 from planc_runtime.engine.startup.mock_server import MockServer
-from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
+from planc_runtime.engine.statements.claim_builder import ExpectationEvaluator
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.engine.wiring.statements import Statements

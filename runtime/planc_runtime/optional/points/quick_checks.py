@@ -13,7 +13,7 @@ from typing import Any
 
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.statements.interpreter import Interpreter
-from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
+from planc_runtime.engine.watches.cross_service_checks import CrossServiceChecks
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.cross_service import Agrees, Appears

@@ -10,7 +10,7 @@ import pytest
 from tests.acceptance.ground_truth.runner import SERVICES, run_plan
 
 import planc_runtime.api as planc
-from planc_runtime.engine.verdicts.expectation_kinds import is_invariant
+from planc_runtime.engine.statements.expectation_kinds import is_invariant
 from planc_runtime.report.case_comparison_tables import tables
 from planc_runtime.report.results_reader import read_plan
 from planc_runtime.results.summary import ScenarioSummary

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.verdicts import baseline_store
-from planc_runtime.engine.verdicts.baseline_store import BaselineStore, Runs
+from planc_runtime.engine.evidence import baseline_store
+from planc_runtime.engine.evidence.baseline_store import BaselineStore, Runs
 
 pytestmark = pytest.mark.process
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from planc.cli.main import main
-from planc_runtime.engine.summary.failure_message import render
+from planc_runtime.engine.explain.failure_message import render
 from planc_runtime.results.summary import WITHIN_BUDGET, ScenarioSummary
 from support.running import ran
 

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from planc_runtime.engine.judge.run_doubts import InconclusiveReasons
 from planc_runtime.engine.overload.cpu_waits import CpuWaits
 from planc_runtime.engine.overload.detector import OverloadMonitor
-from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
 from planc_runtime.results.summary import Reason
 from planc_vocabulary.result_kinds import ResultKind
 from support.running import ran

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
+from planc_runtime.engine.judge.run_doubts import InconclusiveReasons, lag_p99
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.results.summary import ExpectationSummary, ScenarioVerdict
 from planc_runtime.workloads import LoadStats

@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from planc_runtime.engine.explain.failure_message import headline, render
 from planc_runtime.engine.scenario_folder import file_name
-from planc_runtime.engine.summary.failure_message import headline, render
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import (

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from planc_runtime.engine.evidence.interrupted_takes import are_accounted_for
+from planc_runtime.engine.judge.interrupted_takes import are_accounted_for
 from planc_runtime.history import Operation
 from support.histories import history, op, unknown
 

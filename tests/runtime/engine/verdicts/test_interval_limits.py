@@ -8,7 +8,7 @@ import pytest
 
 from planc_runtime.checkers.measures import Measurement
 from planc_runtime.checkers.measures.interval_comparison import decide
-from planc_runtime.engine.verdicts.measure_checks import _verdict
+from planc_runtime.engine.judge.measures import _verdict
 from planc_runtime.plan.expectations import Measure
 
 WANTED = Measure("memory growth", target=None)

@@ -6,8 +6,8 @@ from itertools import product
 import pytest
 
 from planc_runtime.engine.state.run_notes import UNRECOVERED, RunNotes
+from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.engine.summary.joint_summary import join
-from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.results.verdict_rule import Ending, set_verdict

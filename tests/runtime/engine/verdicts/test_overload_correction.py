@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
+from planc_runtime.engine.judge.overload_correction import DISCOUNT, OverloadCorrection
 from planc_runtime.engine.overload.cpu_waits import Period
 from planc_runtime.engine.overload.detector import PERIOD, OverloadMonitor
-from planc_runtime.engine.verdicts.overload_correction import DISCOUNT, OverloadCorrection
 from planc_runtime.engine.wiring import state
 from planc_runtime.history import Outcome, Timeline
 from planc_runtime.results.summary import ScenarioVerdict

@@ -8,7 +8,7 @@ import pytest
 
 from planc_runtime.clients.exchange_text import step_exchange
 from planc_runtime.clients.spec import Command
-from planc_runtime.engine.summary.failure_message import render
+from planc_runtime.engine.explain.failure_message import render
 from planc_runtime.report.plain_text import describe
 from support.running import ran
 

@@ -1,7 +1,7 @@
 """Only `without` leaves a field out of a comparison."""
 
 import planc_runtime.api as planc
-from planc_runtime.engine.verdicts.selected_fields import excluded_fields
+from planc_runtime.engine.watches.selected_fields import excluded_fields
 from planc_runtime.plan.actions import Step
 
 

@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
 from planc_runtime.checkers.measures import counted, sampled
-from planc_runtime.engine.verdicts.overload_correction import Check, OverloadCorrection
+from planc_runtime.engine.judge.overload_correction import Check, OverloadCorrection
 from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import name_statuses, with_absences
 from planc_runtime.history.operation import Operation, Outcome

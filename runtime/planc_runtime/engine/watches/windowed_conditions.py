@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any
 
+from planc_runtime.engine.judge.selection import no_mark
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark
 from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.verdict import Result, Verdict

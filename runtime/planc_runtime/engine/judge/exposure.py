@@ -7,12 +7,12 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.verdicts import vacuous
+from planc_runtime.engine.explain.meetings import Meetings
+from planc_runtime.engine.judge.overlaps import ENOUGH, count_overlaps
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.verdicts.meetings import Meetings
-from planc_runtime.engine.verdicts.overlaps import ENOUGH, count_overlaps
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.entities import Workload
 from planc_runtime.results.detection_power import KEY
@@ -23,7 +23,7 @@ from planc_vocabulary.result_kinds import Routine
 from planc_vocabulary.scenario_facts import Feature
 
 if TYPE_CHECKING:
-    from planc_runtime.engine.verdicts.side_evidence import SideEvidence
+    from planc_runtime.engine.judge.side_evidence import SideEvidence
 
 OVERLAPS = "overlaps"
 """The entry of a verdict's data with the number of conflicting operations that overlapped."""
@@ -77,7 +77,7 @@ class OverlapCheck:
                     yield text
 
     def _sides(self) -> SideEvidence:
-        from planc_runtime.engine.verdicts.side_evidence import SideEvidence
+        from planc_runtime.engine.judge.side_evidence import SideEvidence
 
         loads = [load for block in self.phases.blocks for load in block.loads]
         return SideEvidence(self.oplog.history, loads, self.phases.divisions)

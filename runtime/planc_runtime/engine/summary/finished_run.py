@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from planc_runtime.backends.catalog import traits_of
+from planc_runtime.engine.judge.exposure import OVERLAPS, UNASKED_SIDE
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.run_notes import UNRECOVERED, Claim, RunNotes
-from planc_runtime.engine.verdicts.reach import OVERLAPS, UNASKED_SIDE
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import (
     ExpectationSummary,

@@ -14,14 +14,14 @@ from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Log, lines_of
 from planc_runtime.checkers.witnesses import witness_of
 from planc_runtime.clients.exchange_text import SHORTEST_CREDENTIAL
 from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.explain.outage_sequel import describe_sequel
+from planc_runtime.engine.explain.violation_log_lines import line_about
 from planc_runtime.engine.nodes.cluster_links import linked_clusters
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_notes import UNRECOVERED
 from planc_runtime.engine.state.run_phases import MajorityOutage, RunPhases
-from planc_runtime.engine.summary.outage_sequel import describe_sequel
-from planc_runtime.engine.summary.violation_log_lines import line_about
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.operation_kinds import FLOW, FLOW_PROCESS, kind_of
 from planc_runtime.history.verdict import Concern, Result

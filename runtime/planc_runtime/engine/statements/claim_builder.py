@@ -9,6 +9,13 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.engine.judge.combinators import best, negated, worst
+from planc_runtime.engine.judge.durability import DurabilityChecks
+from planc_runtime.engine.judge.exposure import OverlapCheck
+from planc_runtime.engine.judge.fault_evidence import with_unserved_faults
+from planc_runtime.engine.judge.measures import MeasureChecks
+from planc_runtime.engine.judge.properties import HistoryChecks
+from planc_runtime.engine.judge.selection import shared_history
 from planc_runtime.engine.monitor.condition_sampler import Sample
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
@@ -23,14 +30,7 @@ from planc_runtime.engine.temporal_condition_evaluator import (
     type_error,
     unseen,
 )
-from planc_runtime.engine.verdicts.combinators import best, negated, worst
-from planc_runtime.engine.verdicts.durability_checks import DurabilityChecks
-from planc_runtime.engine.verdicts.fault_evidence_checks import with_unserved_faults
-from planc_runtime.engine.verdicts.history_checks import HistoryChecks
-from planc_runtime.engine.verdicts.log_checks import LogChecks
-from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
-from planc_runtime.engine.verdicts.reach import OverlapCheck
-from planc_runtime.engine.verdicts.workload_timeline_and_history import shared_history
+from planc_runtime.engine.watches.log_checks import LogChecks
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.call_results import per_node
@@ -51,8 +51,8 @@ from planc_runtime.plan.expectations import (
 from planc_runtime.plan.expr import Binary, Expr, describe
 
 if TYPE_CHECKING:
-    from planc_runtime.engine.verdicts.baseline_comparison import Baselines
-    from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
+    from planc_runtime.engine.judge.baseline_comparison import Baselines
+    from planc_runtime.engine.watches.cross_service_checks import CrossServiceChecks
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,7 +114,7 @@ class ExpectationEvaluator:
         check_now = partial(self._condition, expectation)
         if window is None:
             return await check_now()
-        from planc_runtime.engine.verdicts.window_evidence_checks import condition_in_window
+        from planc_runtime.engine.watches.windowed_conditions import condition_in_window
 
         return await condition_in_window(
             expectation, window, self.context, self.oplog, self.phases, check_now

@@ -10,8 +10,8 @@ from dataclasses import replace
 from typing import Any
 
 from planc_runtime.checkers.measures import counted
+from planc_runtime.engine.judge.selection import timeline_of
 from planc_runtime.engine.state.run_phases import Judgement, RunPhases
-from planc_runtime.engine.verdicts.workload_timeline_and_history import timeline_of
 from planc_runtime.history.windows import Window, WindowKind
 from planc_runtime.plan.expectations import Measure, Near, NotSlower
 from planc_runtime.plan.expr import Expr

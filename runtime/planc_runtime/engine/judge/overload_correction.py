@@ -20,11 +20,11 @@ from bisect import bisect_right
 from collections.abc import Callable, Container, Iterable, Iterator
 from dataclasses import dataclass, replace
 
+from planc_runtime.engine.judge.selection import timeline_of
 from planc_runtime.engine.overload.cpu_waits import PERIOD, CpuWaits
 from planc_runtime.engine.overload.detector import OVERLOAD_SHARE, OverloadMonitor
 from planc_runtime.engine.overload.patience import MAX_FACTOR
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.verdicts.workload_timeline_and_history import timeline_of
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Result, Verdict

@@ -7,11 +7,11 @@ from dataclasses import dataclass, replace
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.durability_coverage_check import Evidence
 from planc_runtime.engine.evidence.convergence_retries import CatchUp
-from planc_runtime.engine.verdicts.combinators import worst
-from planc_runtime.engine.verdicts.fault_evidence_checks import (
+from planc_runtime.engine.judge.combinators import worst
+from planc_runtime.engine.judge.fault_evidence import (
     durable_across,
 )
-from planc_runtime.engine.verdicts.history_checks import LOST, HistoryChecks, inverted
+from planc_runtime.engine.judge.properties import LOST, HistoryChecks, inverted
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.verdict import Result, Verdict

@@ -10,15 +10,15 @@ from math import inf
 from operator import attrgetter
 
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys
+from planc_runtime.engine.evidence.lost_answers import discount_unsent_requests
+from planc_runtime.engine.explain.http_warnings import undecodable_bodies
+from planc_runtime.engine.judge.overload_correction import OverloadCheck, rate_shortfall
+from planc_runtime.engine.judge.rejected_load import RejectedLoad
 from planc_runtime.engine.overload.detector import OVERLOAD_SHARE
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import BlockRecord, RunPhases
-from planc_runtime.engine.verdicts.http_warnings import undecodable_bodies
-from planc_runtime.engine.verdicts.lost_answers import discount_unsent_requests
-from planc_runtime.engine.verdicts.overload_correction import OverloadCheck, rate_shortfall
-from planc_runtime.engine.verdicts.rejected_load import RejectedLoad
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern

@@ -35,13 +35,13 @@ from planc_runtime.checkers.measures.time_slice_metrics import (
     supports_blocks,
     values,
 )
+from planc_runtime.engine.judge.measured_runs import runs_of
+from planc_runtime.engine.judge.overload_correction import OverloadCorrection
+from planc_runtime.engine.judge.selection import no_mark, timeline_of
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.verdicts.measured_runs import runs_of
-from planc_runtime.engine.verdicts.overload_correction import OverloadCorrection
-from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark, timeline_of
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
@@ -54,7 +54,7 @@ from planc_runtime.plan.expr import value_of
 from planc_vocabulary.measures import MEASURES_BY_LABEL
 
 if TYPE_CHECKING:
-    from planc_runtime.engine.verdicts.baseline_store import BaselineStore, Runs
+    from planc_runtime.engine.evidence.baseline_store import BaselineStore, Runs
 
 RESULT = {
     Answer.NO_WORSE: Result.PASSED,
@@ -150,7 +150,7 @@ class Baselines:
     def _against_stored_runs(
         self, comparison: Comparison, after: Part, text: str, caveat: str
     ) -> Verdict:
-        from planc_runtime.engine.verdicts.baseline_store import Runs, store_for
+        from planc_runtime.engine.evidence.baseline_store import Runs, store_for
 
         store = store_for(self.config, self.world, self.recorder, text)
         runs = store.read()

@@ -15,6 +15,24 @@ from planc_runtime.checkers.measures import Measurement, better_when, counted, m
 from planc_runtime.checkers.measures.interval_comparison import Bounds, decide, decide_within
 from planc_runtime.checkers.measures.prometheus import of_metric
 from planc_runtime.clients.error_samples import ErrorSamples
+from planc_runtime.engine.judge.measured_runs import runs_of
+from planc_runtime.engine.judge.outage_claims import (
+    CLAIMS_ERRORS,
+    CLAIMS_OUTAGE,
+    OUTAGE_OF,
+    as_if_recovered,
+)
+from planc_runtime.engine.judge.overload_correction import (
+    AS_RECORDED,
+    Check,
+    OverloadCheck,
+    OverloadCorrection,
+)
+from planc_runtime.engine.judge.selection import (
+    no_mark,
+    shared_history,
+    timeline_of,
+)
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
 from planc_runtime.engine.nodes.cluster_links import cluster_links
@@ -23,24 +41,6 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.verdicts.measured_runs import runs_of
-from planc_runtime.engine.verdicts.outage_claims import (
-    CLAIMS_ERRORS,
-    CLAIMS_OUTAGE,
-    OUTAGE_OF,
-    as_if_recovered,
-)
-from planc_runtime.engine.verdicts.overload_correction import (
-    AS_RECORDED,
-    Check,
-    OverloadCheck,
-    OverloadCorrection,
-)
-from planc_runtime.engine.verdicts.workload_timeline_and_history import (
-    no_mark,
-    shared_history,
-    timeline_of,
-)
 from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation
@@ -255,7 +255,7 @@ class MeasureChecks:
         self, check: Check, wanted: Measure, window: Window | None, name: str = ""
     ) -> Verdict:
         """Return the verdict of a check, with what a busy host or an excuse has to do with it."""
-        from planc_runtime.engine.verdicts.measure_excuses import covered_operations, with_excuses
+        from planc_runtime.engine.judge.measure_excuses import covered_operations, with_excuses
 
         self._mark_forgotten_keys(self.oplog.history.operations)
         verdict = self.overload_check.check_with_correction(check, name)

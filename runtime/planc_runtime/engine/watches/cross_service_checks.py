@@ -37,15 +37,16 @@ from planc_runtime.engine.evidence.cross_service_confirmation import Confirmatio
 from planc_runtime.engine.evidence.cross_service_lookups import Lookups
 from planc_runtime.engine.evidence.cross_service_replicas import with_replicas
 from planc_runtime.engine.evidence.cross_service_rounds import Pair, Rounds
+from planc_runtime.engine.judge.fault_evidence import faults_of
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.wait_extender import Evidence, WaitExtender
 from planc_runtime.engine.task_groups import run_concurrently
-from planc_runtime.engine.verdicts.appearance_polls import AppearancePolls
-from planc_runtime.engine.verdicts.cross_service_notes import CrossServiceNotes
-from planc_runtime.engine.verdicts.cross_service_values import (
+from planc_runtime.engine.watches.appearance_polls import AppearancePolls
+from planc_runtime.engine.watches.cross_service_notes import CrossServiceNotes
+from planc_runtime.engine.watches.cross_service_values import (
     bind,
     ids_in,
     is_acknowledged,
@@ -55,8 +56,7 @@ from planc_runtime.engine.verdicts.cross_service_values import (
     names_of,
     with_id_field,
 )
-from planc_runtime.engine.verdicts.fault_evidence_checks import faults_of
-from planc_runtime.engine.verdicts.selected_fields import FieldEvidence, excluded_fields
+from planc_runtime.engine.watches.selected_fields import FieldEvidence, excluded_fields
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation, Outcome
@@ -288,8 +288,8 @@ class CrossServiceChecks:
         """Review a verdict that rests on the rows which a list lacks."""
         if verdict.result is Result.PASSED and rule.at_least_once and not rule.never:
             return verdict
-        from planc_runtime.engine.verdicts import paged_queries
-        from planc_runtime.engine.verdicts.paged_reads import fault_times
+        from planc_runtime.engine.judge.paged_reads import fault_times
+        from planc_runtime.engine.watches import paged_queries
 
         query, faults = wanted.query, self._faults()
         source = f"`{query.describe_request()}`"
@@ -513,8 +513,8 @@ class CrossServiceChecks:
         return verdict
 
     def _unless_one_side_is_paged(self, failure: Verdict, failed: Sequence[Pair]) -> Verdict:
-        from planc_runtime.engine.verdicts.paged_queries import page_of_comparison
-        from planc_runtime.engine.verdicts.paged_reads import fault_times
+        from planc_runtime.engine.judge.paged_reads import fault_times
+        from planc_runtime.engine.watches.paged_queries import page_of_comparison
 
         sent, times, verdict = self._sent(), fault_times(self._faults()), failure
         for first, second, comparison in failed:

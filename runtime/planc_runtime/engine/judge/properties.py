@@ -13,6 +13,18 @@ from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.engine.evidence.convergence_retries import Convergence
 from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.evidence.queue_drain import QueueDrain
+from planc_runtime.engine.judge.checker_runner import run_checker
+from planc_runtime.engine.judge.combinators import OPPOSITE
+from planc_runtime.engine.judge.fault_evidence import (
+    OF_MESSAGES,
+    faults_of,
+    holds_across,
+    lacks_sessions,
+    lacks_survivors,
+    locked_across,
+)
+from planc_runtime.engine.judge.leases import Leases, as_doubt_about_sessions
+from planc_runtime.engine.judge.selection import no_mark, shared_history
 from planc_runtime.engine.nodes.cluster_links import lone_nodes
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -22,18 +34,6 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.usercode.loader import load_reference
-from planc_runtime.engine.verdicts.combinators import OPPOSITE
-from planc_runtime.engine.verdicts.fault_evidence_checks import (
-    OF_MESSAGES,
-    faults_of,
-    holds_across,
-    lacks_sessions,
-    lacks_survivors,
-    locked_across,
-)
-from planc_runtime.engine.verdicts.history_checker_runner import run_checker
-from planc_runtime.engine.verdicts.lock_lease_annotation import Leases, as_doubt_about_sessions
-from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark, shared_history
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_operation
@@ -184,7 +184,7 @@ class HistoryChecks:
             await self.queue_drain.drain()
         verdict = await self.convergence.converged(check) if reads_finals else check()
         if prop in OF_MESSAGES:
-            from planc_runtime.engine.evidence.interrupted_takes import unless_interrupted
+            from planc_runtime.engine.judge.interrupted_takes import unless_interrupted
 
             verdict = unless_interrupted(verdict, self.history(wanted), self.faults.at_steps())
         passed = self.gathers and prop == "linearizable" and verdict.result is Result.PASSED
@@ -213,8 +213,8 @@ class HistoryChecks:
             isinstance(each.value, list | tuple) for each in history
         ):
             return verdict
-        from planc_runtime.engine.verdicts.paged_queries import is_api
-        from planc_runtime.engine.verdicts.paged_reads import unless_paged
+        from planc_runtime.engine.judge.paged_reads import unless_paged
+        from planc_runtime.engine.watches.paged_queries import is_api
 
         def check(rest: History) -> Verdict:
             return self.check(prop, rest, options)
@@ -256,7 +256,7 @@ class HistoryChecks:
         verdict = await self._check_as_recorded(wanted, history)
         if verdict.result is Result.FAILED:
             verdict = replace(verdict, evidence=[*verdict.evidence, _WINDOW_EDGE_NOTE])
-        from planc_runtime.engine.verdicts.window_evidence_checks import unless_silent
+        from planc_runtime.engine.watches.windowed_conditions import unless_silent
 
         return unless_silent(verdict, full_history, window, self.phases)
 
@@ -300,7 +300,7 @@ class HistoryChecks:
         if model is None or not _has_own_model(wanted):
             return self.check(prop, history, {} if model is None else {"model": model})
         if prop not in NEED_FINAL_READS:
-            from planc_runtime.engine.verdicts.own_models import as_client_operations
+            from planc_runtime.engine.evidence.own_models import as_client_operations
 
             history = as_client_operations(history, self.phases.workloads)
         verdict = await self.user_code.check_history(prop, history, model, self.user_code.folders())

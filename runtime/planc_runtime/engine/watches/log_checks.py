@@ -10,13 +10,13 @@ from typing import Any
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.checkers.log_patterns import Log, no_line_matches
+from planc_runtime.engine.judge.selection import no_mark
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark
 from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window

@@ -22,7 +22,7 @@ from planc_runtime.engine.calls.source_reader import Unreadable
 from planc_runtime.engine.evidence.cross_service_confirmation import Confirmation
 from planc_runtime.engine.evidence.cross_service_lookups import Lookups, Read
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.engine.verdicts.cross_service_values import (
+from planc_runtime.engine.watches.cross_service_values import (
     bind,
     is_lookup,
     joined_rows,
