@@ -10,6 +10,8 @@ from pathlib import Path
 
 _WORD_BOUNDARY = r"(?:(?<!\w)|(?!\w))"
 """Matches anywhere except in the middle of a word."""
+_NO_FIELD = r"(?<!\.)"
+"""A field can have any name, such as `null`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -19,7 +21,6 @@ class RewriteRule:
     line: re.Pattern[str] | None
     inside: tuple[str, ...] | None
     code: str
-    is_lexical: bool
     rounds: int
 
     def fits(self, line: str, inside: str) -> bool:
@@ -91,7 +92,7 @@ def load_rewrite_rules() -> tuple[RewriteRule, ...]:
                 (re.compile(pattern, re.IGNORECASE), replacement)
                 for pattern, replacement in [
                     *(
-                        (f"{_WORD_BOUNDARY}(?:{phrase}){_WORD_BOUNDARY}", replacement)
+                        (f"{_NO_FIELD}{_WORD_BOUNDARY}(?:{phrase}){_WORD_BOUNDARY}", replacement)
                         for phrase, replacement in row.get("words", ())
                     ),
                     *row.get("patterns", ()),
@@ -100,7 +101,6 @@ def load_rewrite_rules() -> tuple[RewriteRule, ...]:
             line=re.compile(row["line"], re.IGNORECASE) if "line" in row else None,
             inside=tuple(row["inside"]) if "inside" in row else None,
             code=row.get("code", "PLC0156"),
-            is_lexical=row.get("lexical", False),
             rounds=row.get("rounds", 1),
         )
         for row in tomllib.loads(_read())["rule"]

@@ -42,6 +42,11 @@ def backquoted(names: Iterable[str]) -> list[str]:
     return [f"`{name}`" for name in names]
 
 
+def available_names(names: Iterable[str]) -> str:
+    """Return the names that a place accepts. There is room for all the fields of any value."""
+    return some_names(backquoted(names), 24)
+
+
 def shorten(text: str, width: int, mark: str = "…") -> str:
     """Return at most `width` characters of a text, which end with the mark if some are missing."""
     return text if len(text) <= width else text[: max(width - len(mark), 0)] + mark

@@ -1,6 +1,6 @@
-"""Advice for invalid lines: it finds the form that a line meant, and compiles each suggestion.
+"""Advice for invalid lines. It shows a line only if that means the same and compiles in its place.
 
-    line -> clues -> forms that explain every clue, ranked -> the first that compiles in place
+Otherwise it reports the error as it is, with the forms of the language that share the line's words.
 
 Only a plan with errors imports this package.
 """

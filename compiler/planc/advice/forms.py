@@ -1,4 +1,7 @@
-"""The forms that advice can suggest: every fault, measure and history property, and a few more."""
+"""The forms of the language that share words with a line: faults, measures, properties and more.
+
+A form has placeholders, and takes nothing from the line, so it cannot misplace a node or an amount.
+"""
 
 from __future__ import annotations
 
@@ -9,39 +12,59 @@ from typing import Any
 
 from planc.advice.words import Thesaurus, is_filler, table
 from planc.vocabulary import FAULTS, HISTORY_PROPERTIES, MEASURES
-from planc_vocabulary.faults import BETWEEN_SIDES, FaultDefinition
+from planc_vocabulary.faults import FaultDefinition
 from planc_vocabulary.measures import METRIC, TARGET, MeasureDefinition
-from planc_vocabulary.windowed_properties import WINDOWED_PROPERTIES
+from planc_vocabulary.phrases import backquoted, first_few
 
-SLOT = re.compile(r"\{(\w+)(?:=([^}]*))?\}")
-_EXAMPLES = {
-    "duration": "100ms", "percent": "20%", "bandwidth": "1Mbit/s", "size": "64MiB", "signal": "HUP",
-}  # fmt: skip
-_SUBJECTS = {
-    "node": {"pod"}, "link": {"links"}, "clock": {"clock"}, "disk": {"disk"},
-}  # fmt: skip
+_SLOT = re.compile(r"\{(\w+)\}")
+_OPTIONAL = re.compile(r" ?\[[^\]]*\]")
+_NO_WORD = re.compile(r'"[^"]*"|^(?:at|weight) \S+|(?<=[\w)])\.\w+|\b\d+(?!xx|\d)[\w./%]*')
+"""Strings, a time in a block, fields and amounts."""
+_PERCENTILE = re.compile(r"\bp\(?\d+")
+_SUBJECTS = {"node": {"pod"}, "link": {"links"}, "clock": {"clock"}, "disk": {"disk"}}
 """The words that a line may add to a fault of each category, as in `network partition`."""
 _IMPLIED = frozenset({"writes"})
+_MAX_SHOWN = 4
 
 
 @dataclass(frozen=True, slots=True)
 class Form:
-    template: str
-    """The statement with its slots, as synonyms.toml describes them."""
+    outline: str
     words: frozenset[str]
+    """The words that a line must have, or have synonyms of."""
     also: frozenset[str] = frozenset()
     help: str = ""
-    is_fault: bool = False
+    """What to do instead, if the language has no such statement."""
     is_check: bool = False
 
-    @property
-    def slots(self) -> list[str]:
-        return [slot[1] for slot in SLOT.finditer(self.template)]
+
+def related_forms(line: str) -> str:
+    """Describe the forms that cover the most words of a line, or return an empty string."""
+    words = re.findall(r"[^\W_]+", _PERCENTILE.sub("percentile", _NO_WORD.sub(" ", line)))
+    checks = words[:1] == ["expect"]
+    phrases = list(thesaurus(checks=checks).meanings(words))
+    covered = {
+        form: sum(bool(phrase & (form.words | form.also)) for phrase in phrases)
+        for form in _forms(checks=checks)
+        if form.words <= frozenset().union(*phrases)
+    }
+    most = max(covered.values(), default=0)
+    best = [form for form, count in covered.items() if count == most]
+    if not best or best[0].help:
+        return best[0].help if best else ""
+    outlines = backquoted(dict.fromkeys(each.outline for each in best if each.outline))
+    return f"with similar words, the language has {first_few(outlines, _MAX_SHOWN)}"
 
 
 @cache
-def forms(*, checks: bool) -> tuple[Form, ...]:
-    """Return the expectations or the other statements. An earlier form wins a tie."""
+def thesaurus(*, checks: bool) -> Thesaurus:
+    words = (word for form in _forms(checks=checks) for word in form.words | form.also)
+    return Thesaurus("checks" if checks else "actions", words)
+
+
+@cache
+def _forms(*, checks: bool) -> tuple[Form, ...]:
+    """Return the expectations or the other statements."""
     found = [
         *(
             _fault(row)
@@ -55,57 +78,37 @@ def forms(*, checks: bool) -> tuple[Form, ...]:
     return tuple(each for each in found if each.is_check == checks)
 
 
-@cache
-def thesaurus(*, checks: bool) -> Thesaurus:
-    words = (word for form in forms(checks=checks) for word in form.words | form.also)
-    return Thesaurus("checks" if checks else "actions", words)
-
-
 def _listed(row: dict[str, Any]) -> Form:
-    template = row.get("write", "")
-    is_check = row.get("check", template.startswith(("expect", "eventually")))
+    outline = row.get("write", "")
+    is_check = row.get("check", outline.startswith(("expect", "eventually")))
     words, also = frozenset(row["words"]), frozenset(row.get("also", ()))
-    return Form(template, words, also, row.get("help", ""), is_check=is_check)
+    return Form(outline, words, also, row.get("help", ""), is_check)
 
 
 def _fault(row: FaultDefinition) -> Form:
-    def slot(found: re.Match[str]) -> str:
-        if found[1] in ("nodes", "links"):
-            return found[0]
-        if found[1] == "pattern":
-            return "{text}" if row.has_optional_pattern else '{text="*"}'
-        if found[1] == "period":
-            return "{every=1s}"
-        kind = row.amount or ""
-        return f"{{{kind}={_EXAMPLES[kind]}}}" if kind in _EXAMPLES else f"{{{kind}}}"
-
-    template = (
-        SLOT.sub(slot, row.sentence).replace(" [", "[ ").replace("from {nodes}", "from {from}")
-    )
-    if row.kind in BETWEEN_SIDES:
-        template = "partition {sides}" if row.kind == "partition" else "partition {direction}"
-    template += "[ on port {port}]" * (row.category == "link")
-    template += "[ for {for}]" * (row.lasts and not row.ends_itself)
-    template += "[ every {every}]" * (row.category in ("node", "pod"))
-    words = {word for word in SLOT.sub("", row.sentence).split() if word.isalpha()}
+    placeholders = {
+        "nodes": "NODES",
+        "links": "links of NODES",
+        "pattern": '"PATTERN"',
+        "period": "DURATION",
+    }
+    amount = (row.amount or "value").upper()
+    required = _OPTIONAL.sub("", row.sentence)
+    outline = _SLOT.sub(lambda slot: placeholders.get(slot[1], amount), required)
+    words = {word for word in _SLOT.sub("", required).split() if word.isalpha()}
     words = {word for word in words if not is_filler(word)}
     also = _SUBJECTS.get(row.category, set()) | (words & _IMPLIED)
-    return Form(template, frozenset(words - _IMPLIED), frozenset(also), is_fault=True)
+    return Form(outline, frozenset(words - _IMPLIED), frozenset(also))
 
 
 def _measure(row: MeasureDefinition) -> Form:
-    subject = f"{{statistic=p99}} {row.name}" if row.has_percentiles else row.form
-    template = f"expect {subject.replace(f' {TARGET}', ' {nodes}')}"
-    template += "[ of {operation}]" * row.per_operation + "[ on {workload}]" * (not row.of_nodes)
-    template += "[ {window}]" * (row.name != "recovery")
-    template += f" {{compare={'>=' if row.better == 'higher' else '<'}}} {{{row.type}}}"
+    subject = f"p99 {row.name}" if row.has_percentiles else row.form.replace(TARGET, "NODES")
+    outline = f"expect {subject} {'>=' if row.better == 'higher' else '<'} {row.type.upper()}"
     also = {"request", "amount", "all"} | ({"rate"} if row.type != "duration" else set())
     also |= {"latency"} if row.has_percentiles else set()
-    return Form(template, frozenset({row.name}), frozenset(also), is_check=True)
+    return Form(outline, frozenset({row.name}), frozenset(also), is_check=True)
 
 
 def _property(name: str) -> Form:
-    window = "[ {window}]" * (name in WINDOWED_PROPERTIES)
     also = frozenset({"history", "request", "write", "all", "amount"})
-    template = f"expect history[ of {{workload}}] is {name}{window}"
-    return Form(template, frozenset({name}), also, is_check=True)
+    return Form(f"expect history is {name}", frozenset({name}), also, is_check=True)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import tomllib
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -49,6 +49,14 @@ class Thesaurus:
         for key, phrases in entries.items():
             for phrase in phrases:
                 self._meanings[stems(phrase)].update(key.split("+"))
+
+    def meanings(self, words: Sequence[str]) -> Iterator[frozenset[str]]:
+        """Yield the meanings of each known phrase among some words."""
+        while words:
+            indexes, found = self.longest(words)
+            if found:
+                yield found
+            words = words[indexes[-1] + 1 :]
 
     def longest(self, words: Sequence[str]) -> tuple[list[int], frozenset[str]]:
         """Return the indexes and the meanings of the longest phrase that starts with `words[0]`.

@@ -10,6 +10,7 @@ from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.settings_reader import SettingsBlock
 from planc.diagnostics import did_you_mean
 from planc.syntax import nodes as n
+from planc_vocabulary.phrases import available_names
 
 _DNS_NAME = re.compile(r"(?=.{1,253}$)\w[\w-]{0,62}(\.\w[\w-]{0,62})*", re.ASCII)
 
@@ -33,7 +34,7 @@ def node_aliases(body: SettingsBlock, cluster: m.Cluster) -> tuple[m.NodeAlias, 
                 "bad-alias",
                 target.span,
                 f"`{target.id}` is neither a node nor a role of {body.what}",
-                help=did_you_mean(target.id, known) or f"write one of {', '.join(known[:8])}",
+                help=did_you_mean(target.id, known) or f"write one of {available_names(known)}",
             )
         is_role = target.id in roles and target.id not in cluster.node_names
         if name := _dns_name(body, text):

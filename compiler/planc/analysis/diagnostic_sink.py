@@ -7,12 +7,13 @@ explanation come from the tables in `planc.diagnostics`.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
+from dataclasses import replace
 from functools import cache
-from itertools import islice
 
 from planc.diagnostics import Diagnostic, Diagnostics, Edit, Related, Severity, all_codes, nearest
 from planc.source.span import Span
+from planc_vocabulary.phrases import available_names
 
 
 @cache
@@ -26,23 +27,16 @@ _MAX_WITH_SUGGESTIONS = 100
 """The number of diagnostics after which expensive suggestions are no longer computed."""
 _MAX_CANDIDATES = 1000
 """The maximum number of known names with which an unknown name is compared."""
-CAUSED_BY_FOREIGN_SYNTAX = (
-    "not-a-condition", "missing-unit", "one-sided-partition", "not-comparable", "not-nodes",
-    "wrong-type",
-)  # fmt: skip
-"""Diagnostics other than `unknown-*` that foreign syntax can cause when it happens to parse."""
-ForeignSyntaxExplainer = Callable[[Span], Diagnostic | None]
 
 
 class DiagnosticSink:
     """The diagnostics found so far. `report` never stops the analysis."""
 
-    def __init__(self, explain_foreign_syntax: ForeignSyntaxExplainer = lambda span: None) -> None:
+    def __init__(self) -> None:
         self._found: list[Diagnostic] = []
         self._reports_by_path: Counter[str] = Counter()
-        self._explain_foreign_syntax = explain_foreign_syntax
         self._explained: set[tuple[str, int]] = set()
-        """The lines that already have a diagnostic which explains the whole line."""
+        """The lines with a syntax error."""
         self.open_declarations = 0
         """The current depth of nested declaration analysis."""
 
@@ -57,19 +51,19 @@ class DiagnosticSink:
         first: Span | None = None,
         fix: tuple[Edit, ...] = (),
         severity: Severity = Severity.ERROR,
+        plain_help: str = "",
     ) -> None:
-        """Add a diagnostic. `first` is the location of an earlier declaration of the same thing."""
+        """Add a diagnostic. `first` is the location of an earlier declaration of the same thing.
+
+        `plain_help` replaces `help` if the fix turns out not to compile.
+        """
         related = (Related(first, "first declared here"),) if first else ()
         code = _codes_by_name()[name]
         if (span.path, span.line) in self._explained or self._limit_exceeded(span):
             return
-        if severity is Severity.ERROR and self._report_foreign_syntax(name, span):
-            return
-        self._found.append(
-            Diagnostic(
-                code, message, span, label, help, related=related, fix=fix, severity=severity
-            )
-        )
+        found = Diagnostic(code, message, span, label, help, related=related, severity=severity)
+        plain = replace(found, help=plain_help) if plain_help else None
+        self._found.append(replace(found, fix=fix, replaces=plain) if fix else found)
 
     def report_in_data(
         self, name: str, span: Span, message: str, help: str, severity: Severity
@@ -79,19 +73,6 @@ class DiagnosticSink:
         if found not in self._found and not self._limit_exceeded(span):
             self._found.append(found)
         return found
-
-    def _report_foreign_syntax(self, name: str, span: Span) -> bool:
-        """Report a line in another language's syntax as a whole, and return whether it was."""
-        if (
-            not (name.startswith("unknown-") or name in CAUSED_BY_FOREIGN_SYNTAX)
-            or self.total > _MAX_WITH_SUGGESTIONS
-        ):
-            return False
-        diagnostic = self._explain_foreign_syntax(span)
-        if diagnostic is not None:
-            self._explained.add((span.path, span.line))
-            self._found.append(diagnostic)
-        return diagnostic is not None
 
     def _limit_exceeded(self, span: Span) -> bool:
         """Count a diagnostic, return whether its file has too many, and report that once."""
@@ -116,19 +97,18 @@ class DiagnosticSink:
         also: Iterable[str] = (),
     ) -> None:
         """Report an unknown word, and suggest the closest match in `known` or `also`."""
-        listable = list(
-            islice(known, _MAX_CANDIDATES if self.total <= _MAX_WITH_SUGGESTIONS else 8)
-        )
-        candidates = [each for each in (*listable, *also) if each != word]
+        listable = list(known)
+        compared = listable[:_MAX_CANDIDATES] if self.total <= _MAX_WITH_SUGGESTIONS else ()
+        candidates = [each for each in (*compared, *also) if each != word]
         suggestion = nearest(word, candidates)
         fix = (Edit(span, suggestion),) if suggestion and span.end - span.start == len(word) else ()
-        listed = ", ".join(f"`{each}`" for each in listable[:8])
-        hint = (
-            f"did you mean `{suggestion}`?"
-            if suggestion
-            else help or (listed and f"available: {listed}")
-        )
-        self.report(name, span, message, help=hint, fix=fix)
+        help = help or (f"available: {available_names(listable)}" if listable else "")
+        if suggestion:
+            self.report(
+                name, span, message, help=f"did you mean `{suggestion}`?", fix=fix, plain_help=help
+            )
+        else:
+            self.report(name, span, message, help=help)
 
     @property
     def total(self) -> int:
@@ -140,6 +120,15 @@ class DiagnosticSink:
         wanted = set(paths)
         return any(
             each.severity is Severity.ERROR and each.span.path in wanted for each in self._found
+        )
+
+    def has_errors_in(self, spans: Iterable[Span]) -> bool:
+        """Return whether an error was found on the lines of one of these spans."""
+        errors = [each.span for each in self._found if each.severity is Severity.ERROR]
+        return any(
+            error.path == span.path and span.line <= error.line <= span.end_line
+            for span in spans
+            for error in errors
         )
 
     def add(self, diagnostics: Iterable[Diagnostic]) -> None:

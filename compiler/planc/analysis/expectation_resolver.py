@@ -11,7 +11,7 @@ from planc.analysis.cross_service_resolver import CrossServiceResolver
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.operator_type_rules import check_pattern
 from planc.analysis.scope import Scope
-from planc.analysis.type_compatibility import COMPUTABLE, describe_type, fits, replace, with_unit
+from planc.analysis.type_compatibility import COMPUTABLE, describe_type, fits, unit_help
 from planc.syntax import nodes as n
 from planc.vocabulary import HISTORY_PROPERTIES, MEASURES
 from planc_vocabulary.windowed_properties import WINDOWED_PROPERTIES
@@ -173,14 +173,13 @@ class ExpectationResolver:
                 help=f"write `{in_bytes.form}`",
             )
             return self.resolver.placeholder(node.span)
-        proposed = with_unit(node, measure.type, small=MEASURES[measure.name].sub_second)
+        units = unit_help(node, measure.type)
         self.problems.report(
-            "missing-unit" if proposed else "not-comparable",
+            "missing-unit" if units else "not-comparable",
             node.span,
             f"{measure.name} is {describe_type(measure.type)}, "
             f"but this is {describe_type(found.type)}",
-            help=f"did you mean `{proposed}`?" if proposed else "",
-            fix=replace(node.span, proposed),
+            help=units,
         )
         return self.resolver.placeholder(node.span)
 

@@ -8,7 +8,7 @@ from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.scope import Scope
-from planc.analysis.type_compatibility import EXAMPLES, describe_type, fits, replace, with_unit
+from planc.analysis.type_compatibility import EXAMPLES, describe_type, fits, unit_help
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_vocabulary.limits import BY_TYPE
@@ -32,16 +32,11 @@ class ExpressionChecks(ABC):
         """Return the placeholder for an invalid expression."""
         return m.Constant(span=span, type="any", value=None)
 
-    def typed(
-        self, node: n.Expr, scope: Scope, want: str, what: str, *, small: bool = False
-    ) -> m.Expression:
-        """Resolve an expression that must have the type `want`. `what` names it in messages.
-
-        `small` means that a number without a unit is probably in milliseconds.
-        """
+    def typed(self, node: n.Expr, scope: Scope, want: str, what: str) -> m.Expression:
+        """Resolve an expression that must have the type `want`. `what` names it in messages."""
         resolved = self.analyse(node, scope)
         if not fits(resolved.type, want):
-            self.mismatch(node, resolved.type, want, what, small=small)
+            self.mismatch(node, resolved.type, want, what)
             return self.placeholder(node.span)
         return resolved
 
@@ -50,19 +45,16 @@ class ExpressionChecks(ABC):
         want = "any" if model.type == "none" else model.type
         return self.typed(node, scope, want, what)
 
-    def mismatch(
-        self, node: n.Expr, got: str, want: str, what: str, *, small: bool = False
-    ) -> None:
-        proposed = with_unit(node, want, small=small)
-        if proposed:
-            help = f"did you mean `{proposed}`?"
+    def mismatch(self, node: n.Expr, got: str, want: str, what: str) -> None:
+        units = unit_help(node, want)
+        if units:
+            help = units
             name = "missing-unit"
         else:
             help = f"for example, `{EXAMPLES[want]}`" if want in EXAMPLES else ""
             name = "wrong-type"
-        fix = replace(node.span, proposed)
         message = f"{what} must be {describe_type(want)}, but this is {describe_type(got)}"
-        self.problems.report(name, node.span, message, help=help, fix=fix)
+        self.problems.report(name, node.span, message, help=help)
 
     def constant(self, node: n.Expr, scope: Scope, want: str, what: str) -> m.Scalar:
         """Return the value of an expression that must be constant, or None if it is invalid."""

@@ -14,6 +14,7 @@ from planc.analysis.scope import Scope
 from planc.analysis.type_compatibility import describe_type
 from planc.syntax import nodes as n
 from planc.syntax.traversal import written_name
+from planc_vocabulary.phrases import available_names
 from planc_vocabulary.scenario_facts import VALUE_FIELD
 from planc_vocabulary.spellings import PREFERRED, Place
 
@@ -123,7 +124,7 @@ def _resolve_cluster_member(
         return m.Apply(span=node.span, type="text", function=node.name, arguments=(owner,))
     if node.name not in NODE_FIELDS:
         misspelt = [each for each in cluster.node_names if not is_another_node(node.name, each)]
-        listed = ", ".join(f"`{each}`" for each in cluster.node_names[:8])
+        listed = available_names(cluster.node_names)
         resolver.problems.unknown(
             "unknown-node",
             name_span(node),

@@ -14,11 +14,10 @@ from planc.analysis.type_compatibility import (
     QUANTITIES,
     describe_type,
     fits,
-    replace,
-    with_unit,
+    unit_help,
 )
+from planc.diagnostics import Edit
 from planc.syntax import nodes as n
-from planc_vocabulary.measures import MEASURES
 
 COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
 _MAX_FOLDED_LENGTH = 4096
@@ -156,16 +155,14 @@ def _comparable(op: str, left: str, right: str) -> bool:
 def _report_not_comparable(
     resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> None:
-    small = isinstance(left, m.Measure) and MEASURES[left.name].sub_second
     for bare, other in ((node.right, left), (node.left, right)):
-        proposed = with_unit(bare, other.type, small=small)
-        if proposed:
+        units = unit_help(bare, other.type)
+        if units:
             resolver.problems.report(
                 "missing-unit",
                 bare.span,
                 f"{describe_type(other.type)} is compared with a number that has no unit",
-                help=f"did you mean `{proposed}`?",
-                fix=replace(bare.span, proposed),
+                help=units,
             )
             return
     resolver.problems.report(
@@ -235,7 +232,7 @@ def _report_interpolated_counts(resolver: ResolverBase, pattern: n.Text) -> None
                 part.span,
                 f"`{count}` puts the digits {part.value} into the pattern, and repeats nothing",
                 help=f"write `{{{count}}}` for a repetition",
-                fix=replace(part.span, count),
+                fix=(Edit(part.span, count),),
             )
 
 
@@ -253,14 +250,13 @@ def _report_wrong_operands(
     resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> None:
     for bare, other in ((node.right, left), (node.left, right)):
-        proposed = with_unit(bare, other.type)
-        if proposed and node.op in "+-":
+        units = unit_help(bare, other.type)
+        if units and node.op in "+-":
             resolver.problems.report(
                 "missing-unit",
                 bare.span,
                 f"`{node.op}` combines {describe_type(other.type)} with a number that has no unit",
-                help=f"did you mean `{proposed}`?",
-                fix=replace(bare.span, proposed),
+                help=units,
             )
             return
     resolver.problems.report(

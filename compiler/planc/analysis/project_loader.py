@@ -11,7 +11,6 @@ from planc.analysis.file_path_resolver import PathError, ResolvedPath, resolve_l
 from planc.analysis.used_stack import ReadData, UsedStack
 from planc.cache import Inputs
 from planc.diagnostics import Diagnostic
-from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_host import optional_parts
 
@@ -79,21 +78,9 @@ class Project:
         self.root, self._unsaved = root, unsaved
         self.read = read
         self.data = data or Inputs(str(root)).data
-        self.problems = DiagnosticSink(self.explain_foreign_syntax)
+        self.problems = DiagnosticSink()
         self.files: dict[str, SourceTree] = {}
         self._open: list[str] = []
-
-    def explain_foreign_syntax(self, span: Span) -> Diagnostic | None:
-        """Return a diagnostic if the line is written in another language's syntax."""
-        source = self.files[span.path].tree.source if span.path in self.files else None
-        if source is None:
-            return None
-        from planc.syntax.foreign_syntax_rewrites import block_kind_at, line_at, suggest_rewrite
-        from planc.syntax.other_spellings import is_only_respelled
-
-        if is_only_respelled(source, span):
-            return None  # The spelling is accepted, so it is not the cause of the error.
-        return suggest_rewrite(line_at(source, span.start), block_kind_at(source, span.start))
 
     def load(self, path: str) -> SourceTree:
         """Return the file at `path` (relative to the root) with its uses resolved."""

@@ -59,9 +59,8 @@ class _ScenarioChecker:
         self.body = body
         self.needed = dependencies_of(m.references(scenario), resolver.names.registry)
         self.items = [*m.walk(scenario), *(i for each in self.faults() for i in m.walk(each))]
-        self.has_syntax_errors = body.broken or any(
-            isinstance(line, n.Broken) for part in body.every(n.TitledPart) for line in part.body
-        )
+        self.has_errors = self.problems.has_errors_in(each.span for each in (node, *self.needed))
+        """The model then lacks a line, so no check may conclude anything from what is absent."""
 
     def faults(self) -> list[m.Declaration]:
         return [each for each in self.needed if isinstance(each, m.FaultDeclaration)]
@@ -74,7 +73,7 @@ class _ScenarioChecker:
             )
         clusters = self.with_stacks(self.clusters())
         clusters = self.with_workers(clusters)
-        if not self.has_syntax_errors:
+        if not self.has_errors:
             self.check_programs(clusters)
             self.check_bare_nodes()
             self.check_catches(clusters)
@@ -91,7 +90,7 @@ class _ScenarioChecker:
         injections = [each for each in self.items if isinstance(each, m.FaultInjection)]
         self.check_capabilities(injections)
         self.check_fault_ports(injections, clusters)
-        if not self.has_syntax_errors:
+        if not self.has_errors:
             started = {each.name: each for each in (*clusters, *self.scenario.own_clusters)}
             check_moving_names(self.resolver, injections, list(started.values()))
         return self.scenario.changed(
@@ -133,7 +132,7 @@ class _ScenarioChecker:
         if len(known) == 1 and isinstance(model := known[0].model, m.Cluster):
             started = dependencies_of([model.key], self.resolver.names.registry)
             return [each for each in started if isinstance(each, m.Cluster)]
-        if not self.file.incomplete and not self.has_syntax_errors:
+        if not self.file.incomplete and not self.has_errors:
             names = ", ".join(f"`{symbol.name}`" for symbol in known)
             self.problems.report(
                 "which-cluster",

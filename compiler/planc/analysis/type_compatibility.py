@@ -6,11 +6,8 @@ mock or a client is compatible only with its own type. `any` is compatible with 
 
 from __future__ import annotations
 
-from decimal import Decimal
-
-from planc.diagnostics import Edit
-from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc_vocabulary.phrases import backquoted, join_words
 
 _COMPATIBLE_TYPES: dict[str, frozenset[str]] = {
     "nodes": frozenset({"nodes", "cluster", "list"}),
@@ -42,12 +39,12 @@ EXAMPLES = {
     "nodes": "n1",
 }
 
-_SUGGESTED_UNITS = {
-    "duration": "s",
-    "size": "B",
-    "rate": "/s",
-    "bandwidth": "Mbit/s",
-    "percent": "%",
+_COMMON_UNITS = {
+    "duration": ("ms", "s", "min"),
+    "size": ("B", "KiB", "MiB"),
+    "rate": ("/s", "/min"),
+    "bandwidth": ("Mbit/s", "MB/s"),
+    "percent": ("%",),
 }
 
 
@@ -61,19 +58,8 @@ def describe_type(type_name: str) -> str:
     return _TYPE_DESCRIPTIONS.get(type_name, f"a {type_name}")
 
 
-def with_unit(node: n.Expr, want: str, *, small: bool = False) -> str | None:
-    """Suggest a unit for a bare number, such as `50ms` for `50` if `small` is set.
-
-    Return None if `node` is not a bare number or the type has no unit.
-    """
-    if not isinstance(node, n.Number) or want not in _SUGGESTED_UNITS:
-        return None
-    if want == "percent" and isinstance(node.value, float) and 0 < node.value <= 1:
-        return f"{float(Decimal(str(node.value)) * 100):g}%"  # 0.95 was meant as 95%.
-    unit = "ms" if want == "duration" and small else _SUGGESTED_UNITS[want]
-    return f"{node.value}{unit}"
-
-
-def replace(span: Span, text: str | None) -> tuple[Edit, ...]:
-    """Return the edit that applies a suggestion, if there is one."""
-    return (Edit(span, text),) if text else ()
+def unit_help(node: n.Expr, want: str) -> str:
+    """Return the help for a bare number that needs a unit, or else an empty string."""
+    if not isinstance(node, n.Number) or want not in _COMMON_UNITS:
+        return ""
+    return f"add a unit, such as {join_words(backquoted(_COMMON_UNITS[want]), 'or')}"

@@ -55,6 +55,8 @@ class Diagnostic:
     severity: Severity = Severity.ERROR
     is_certain: bool = False
     """Whether the fix is known to keep the plan's meaning. No other fix is applied unasked."""
+    replaces: Diagnostic | None = None
+    """The plain error behind a suggestion, which is shown instead if the fix does not compile."""
 
     @property
     def sort_key(self) -> tuple[str, int, int, int, str, str]:

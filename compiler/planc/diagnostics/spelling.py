@@ -29,6 +29,12 @@ def nearest(word: str, known: Iterable[str]) -> str | None:
     return best[2] if best else _reordered(lowered, known)
 
 
+def mistyped_keyword(word: str, keywords: Iterable[str]) -> str | None:
+    """Return the keyword that is one keystroke away. Two make another word: `median` and `mean`."""
+    found = nearest(word, keywords)
+    return found if found and distance(word.lower(), found.lower()) <= 1 else None
+
+
 def _reordered(word: str, known: Iterable[str]) -> str | None:
     """Return a known word with the same parts in another order or form, as in per-sender-order."""
     parts = word.split("-")

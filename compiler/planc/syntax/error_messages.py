@@ -8,11 +8,11 @@ misspelt or misplaced keywords. The fallback lists the expected tokens.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 
 from planc.diagnostics.diagnostic import Diagnostic, Edit
-from planc.diagnostics.spelling import nearest
+from planc.diagnostics.spelling import mistyped_keyword
 from planc.source.file import SourceFile
 from planc.syntax.delimiter_errors import (
     missing_brace,
@@ -27,10 +27,11 @@ from planc.syntax.flow_errors import statement_in_flow
 from planc.syntax.foreign_syntax_rewrites import Line, is_valid_in, suggest_rewrite
 from planc.syntax.lalr import LalrParser
 from planc.syntax.similar_examples import examples
-from planc.syntax.single_token_repair import repair_line
 from planc.syntax.unknown_keyword_errors import unknown_word
 from planc_grammar.error_examples import ErrorExample, load_error_examples
 from planc_grammar.foreign_syntax import load_foreign_keywords
+
+_Check = Callable[[ErrorContext], Diagnostic | None]
 
 
 def explain(source: SourceFile, parser: LalrParser, kind: str) -> tuple[Diagnostic, Line]:
@@ -38,19 +39,25 @@ def explain(source: SourceFile, parser: LalrParser, kind: str) -> tuple[Diagnost
     it.
     """
     context = ErrorContext(source, parser, kind)
-    for check in _CHECKS:
-        if found := check(context):
-            return found, context.line
-    return unexpected(context), context.line
+    if found := _first(_DELIMITER_CHECKS, context):
+        return found, context.line
+    error = _first(_CHECKS, context) or unexpected(context)
+    rewrite = suggest_rewrite(context.line, context.facts.inside)
+    if rewrite is None:
+        return error, context.line
+    if known := _in_table(context, vague=False):
+        rewrite = replace(known, help=rewrite.help, fix=rewrite.fix)
+    return replace(rewrite, replaces=error), context.line
+
+
+def _first(checks: Iterable[_Check], context: ErrorContext) -> Diagnostic | None:
+    return next(filter(None, (check(context) for check in checks)), None)
 
 
 def known_error(context: ErrorContext) -> Diagnostic | None:
-    """Look the error up in the error table and the rewrite rules. A rewrite supplies the fix."""
+    """Look the error up in the error table and among the keywords of other tools."""
     known = _in_table(context, vague=False)
-    rewrite = suggest_rewrite(context.line, context.facts.inside)
-    if known and rewrite:
-        return replace(known, help=rewrite.help, fix=rewrite.fix)
-    return known or rewrite or _foreign_keyword(context) or _in_table(context, vague=True)
+    return known or _foreign_keyword(context) or _in_table(context, vague=True)
 
 
 def _foreign_keyword(context: ErrorContext) -> Diagnostic | None:
@@ -115,7 +122,7 @@ def misspelt(context: ErrorContext) -> Diagnostic | None:
     if not word.isidentifier() or len(context.parser.states) < 2:
         return None
     alternatives = context.parser.expected(before_last=True)
-    suggestion = nearest(word, keywords(alternatives))
+    suggestion = mistyped_keyword(word, keywords(alternatives))
     if suggestion is None or suggestion == word or not line.start <= place.start < line.end:
         return None
     start, end = place.start - line.start, place.end - line.start
@@ -141,37 +148,27 @@ def unexpected(context: ErrorContext) -> Diagnostic:
         help_text = f"write {expected_text} after `{before}`"
     help_text = help_text or "`planc explain language` shows the forms"
     known = keywords(context.expected)
-    suggestion = nearest(context.lexer.value, known) if context.kind == "NAME" else None
-    if suggestion is None and (repaired_line := repair_line(context)):
-        line = context.line
-        return Diagnostic(
-            "PLC0101",
-            f"{context.shown} is not expected here",
-            context.place,
-            label=f"expected {expected_text}" if expected_text else "not allowed here",
-            help=f"write `{repaired_line}`",
-            fix=(Edit(line.source.span(line.start, line.end), repaired_line),),
-        )
+    suggestion = mistyped_keyword(context.lexer.value, known) if context.kind == "NAME" else None
     if context.line_ends:
         message = f"{context.shown} where {expected_text or 'more'} was expected"
         return Diagnostic(
             "PLC0126", message, context.place, label="incomplete statement", help=help_text
         )
-    return Diagnostic(
+    plain = Diagnostic(
         "PLC0101",
         f"{context.shown} is not expected here",
         context.place,
         label=f"expected {expected_text}" if expected_text else "not allowed here",
-        help=f"did you mean `{suggestion}`?" if suggestion else help_text,
-        fix=(Edit(context.place, suggestion),) if suggestion else (),
+        help=help_text,
     )
+    if suggestion is None:
+        return plain
+    fix = (Edit(context.place, suggestion),)
+    return replace(plain, help=f"did you mean `{suggestion}`?", fix=fix, replaces=plain)
 
 
-_CHECKS: tuple[Callable[[ErrorContext], Diagnostic | None], ...] = (
-    unclosed,
-    unterminated_string,
-    stray_brace,
-    missing_brace,
+_DELIMITER_CHECKS: tuple[_Check, ...] = (unclosed, unterminated_string, stray_brace, missing_brace)
+_CHECKS: tuple[_Check, ...] = (
     statement_in_flow,
     known_error,
     unclosed_bracket,

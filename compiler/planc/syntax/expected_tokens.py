@@ -31,7 +31,6 @@ _NAMES = {
 _LITERAL_TEXT = {kind: word for word, kind in LITERALS.items()}
 
 _MAX_LISTED = 3
-_BRACKETS = kinds("LBRACE RBRACE _RECORD LPAR RPAR LSQB RSQB SEMICOLON DOT NOT AND OR")
 
 _BLOCK_OPENERS: dict[str, str] = {
     "": "",
@@ -82,13 +81,6 @@ def keywords(terminals: Iterable[str]) -> list[str]:
     """Return the text of the keywords among `terminals`."""
     return sorted(
         word for kind in terminals if (word := _LITERAL_TEXT.get(kind, "")) and word[0].isalpha()
-    )
-
-
-def insertable_tokens(terminals: Iterable[str]) -> list[str]:
-    """Return the text of the keywords and symbols among `terminals` that a repair may insert."""
-    return sorted(
-        _LITERAL_TEXT[kind] for kind in terminals if kind in _LITERAL_TEXT and kind not in _BRACKETS
     )
 
 

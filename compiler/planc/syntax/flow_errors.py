@@ -5,7 +5,7 @@ from __future__ import annotations
 from planc.diagnostics.diagnostic import Diagnostic
 from planc.syntax.error_context import ErrorContext
 from planc.syntax.expected_tokens import FLOW, line_keywords
-from planc.syntax.foreign_syntax_rewrites import is_valid_in, suggest_rewrite
+from planc.syntax.foreign_syntax_rewrites import is_valid_in
 
 _REASONS = {
     ("together",): (
@@ -44,8 +44,6 @@ def statement_in_flow(context: ErrorContext) -> Diagnostic | None:
     is_statement = words[0] in line_keywords("fault") and is_valid_in(line.text, "fault")
     if not is_statement or is_valid_in(line.text, FLOW):
         return None
-    if rewrite := suggest_rewrite(line, FLOW):
-        return rewrite
     starts = {words[0], " ".join(words[:2]), *({"together"} & set(words))}
     reason, help = next((_REASONS[each] for each in _REASONS if starts & set(each)), _OF_SCENARIO)
     return Diagnostic(

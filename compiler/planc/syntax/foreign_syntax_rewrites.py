@@ -18,13 +18,9 @@ from planc_grammar.foreign_syntax import RewriteRule, load_rewrite_rules
 
 _TEXT = re.compile(r'"((?:[^"\\\n]|\\.)*)"')
 _COMMENT = re.compile(r'((?:"(?:[^"\\\n]|\\.)*"|[^"#\n])*)(?:#.*)?')
-_PLACEHOLDER_PATTERNS = {
-    "CLUSTER": re.compile(r"^[ \t]*cluster[ \t]+(\w+)", re.MULTILINE),
-    "REPLY": re.compile(r"^[ \t]*let[ \t]+(\w+)[ \t]*=[ \t]*http\b", re.MULTILINE),
-    "SERVICE": re.compile(r"^[ \t]*(?:service[ \t]+|nodes[ \t].*\bof[ \t]+)(\w+)", re.MULTILINE),
-}
-"""Placeholders in rewrite rules, each with the pattern that finds a matching name in the file."""
-_BODY = re.compile(r"(?:json|body|data):? *'(\{[^'\n]*\})'")
+_PLACEHOLDER = re.compile(r"\b(?:DURATION|NAME|SERVICE)\b")
+"""What a rule writes in place of a value that the line does not give."""
+_BODY = re.compile(r"(?:json|body):? *'(\{[^'\n]*\})'")
 _OTHER_QUOTES = re.compile(r"'[^'\n]*'|`[^`\n]*`|[“”„«»‘’][^“”„«»‘’\n]*[“”„«»‘’]")
 _UNMASKED_STRING = re.compile(r"[\d:]+|n\d+")
 """Strings that are not masked, because rules match them: `ports "8000:8000"`, `crash "n1"`."""
@@ -103,10 +99,12 @@ def block_kind_at(source: SourceFile, place: int) -> str:
 
 def suggest_rewrite(line: Line, inside: str) -> Diagnostic | None:
     """Return a diagnostic with a rewrite that is valid in a block of kind `inside`, or None."""
-    found = find_rewrite(line.text, inside, line.source.text)
+    found = find_rewrite(line.text, inside)
     if found is None:
         return None
     span = line.source.span(line.start + found.start, line.start + found.end)
+    if len(_PLACEHOLDER.findall(found.sentence)) > len(_PLACEHOLDER.findall(line.text)):
+        return Diagnostic(found.code, found.message, span, help=f"the form is `{found.sentence}`")
     indent = line.source.text[line.source.text.rfind("\n", 0, line.start) + 1 : line.start]
     shown = found.sentence.replace("\n", "\n  ")
     return Diagnostic(
@@ -122,8 +120,8 @@ def suggest_rewrite(line: Line, inside: str) -> Diagnostic | None:
     )
 
 
-def find_rewrite(line: str, inside: str, file: str) -> Rewrite | None:
-    """Return a valid rewrite of a line, or None. The rewrite can use names from `file`."""
+def find_rewrite(line: str, inside: str) -> Rewrite | None:
+    """Return a valid rewrite of a line, or None."""
     if len(line) > MAX_LINE_LENGTH:
         return None
     current, first = _normalize_quotes(_collapse_spaces(line))
@@ -140,29 +138,12 @@ def find_rewrite(line: str, inside: str, file: str) -> Rewrite | None:
                 steps.append(current)
     for step in reversed(steps):
         normalized = "\n".join(" ".join(each.split()) for each in step.split("\n"))
-        sentence = _fill_placeholders(_unmask_strings(normalized, texts), file)
-        if first and "REPLY" not in sentence and is_valid_in(sentence, inside):
+        sentence = _unmask_strings(normalized, texts)
+        if first and is_valid_in(sentence, inside):
             message, code, matched = first
             start, end = _phrase_range(_unmask_strings(matched, texts), line)
-            return Rewrite(
-                sentence,
-                _fill_placeholders(_unmask_strings(message, texts), file),
-                code,
-                start,
-                end,
-            )
+            return Rewrite(sentence, _unmask_strings(message, texts), code, start, end)
     return None
-
-
-def normalize(line: str, inside: str) -> str:
-    """Return a line with the language's own quotes, units and operators. It may be invalid."""
-    current, _ = _normalize_quotes(_collapse_spaces(line))
-    texts = _TEXT.findall(current)
-    current = _mask_strings(current)
-    for rule in load_rewrite_rules():
-        if rule.is_lexical and rule.fits(current, inside):
-            current, _ = _apply_rule(rule, current)
-    return _unmask_strings("\n".join(" ".join(e.split()) for e in current.split("\n")), texts)
 
 
 def is_in_flow(source: SourceFile, braces: list[int]) -> bool:
@@ -203,11 +184,14 @@ def _normalize_quotes(line: str) -> tuple[str, _Reason | None]:
     found = _OTHER_QUOTES.search(rest)
     if found is None:
         return line, None
+    written = line
     reason = ("strings use double quotes", "PLC0107", line[found.start() : found.end()])
     for each in reversed(list(_OTHER_QUOTES.finditer(rest))):
         inner = line[each.start() + 1 : each.end() - 1]
         if '"' in inner:  # Probably JSON, whose quotes and braces must be escaped.
             inner = inner.replace('"', '\\"').replace("{", "{{").replace("}", "}}")
+        elif "{" in inner:  # Nothing says whether the braces are text or insert a value.
+            return written, None
         line = f'{line[: each.start()]}"{inner}"{line[each.end() :]}'
     return line, reason
 
@@ -264,11 +248,4 @@ def _unmask_strings(line: str, texts: list[str]) -> str:
     for number, text in enumerate(texts):
         if text:
             line = line.replace(chr(_MASK_BASE + number) * len(text), text)
-    return line
-
-
-def _fill_placeholders(line: str, file: str) -> str:
-    for word, pattern in _PLACEHOLDER_PATTERNS.items():
-        if word in line and (found := pattern.search(file)):
-            line = re.sub(rf"\b{word}\b", found[1], line)
     return line

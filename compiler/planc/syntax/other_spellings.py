@@ -11,9 +11,7 @@ import re
 from contextlib import suppress
 
 from planc.source.file import SourceFile
-from planc.source.span import Span
 from planc.syntax.error_recovery import Recovery
-from planc.syntax.foreign_syntax_rewrites import block_kind_at, line_at, suggest_rewrite
 from planc.syntax.lalr import LalrParser
 from planc.syntax.lexer import Lexer, TooDeep
 from planc.syntax.parser import MAX_ERRORS, TreeBuilder
@@ -72,15 +70,6 @@ def _rejected_lines(standard: SourceFile, written: SourceFile) -> set[int]:
 
 class _TooManyErrors(Exception):
     pass
-
-
-def is_only_respelled(source: SourceFile, span: Span) -> bool:
-    """Return whether a line has another spelling, and nothing else that a rewrite would correct."""
-    line = respell(source, span.line)
-    if line is None:
-        return False
-    standard = line_at(SourceFile(source.path, text_of(line)), 0)
-    return suggest_rewrite(standard, block_kind_at(source, span.start)) is None
 
 
 def respell(source: SourceFile, number: int) -> list[Character] | None:

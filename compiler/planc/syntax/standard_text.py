@@ -59,7 +59,8 @@ class StandardText:
                 return type(value)(*map(self._moved, fields))
             case Diagnostic():
                 span, related, fix = self._moved((value.span, value.related, value.fix))
-                return replace(value, span=span, related=related, fix=fix)
+                plain = self._moved(value.replaces)
+                return replace(value, span=span, related=related, fix=fix, replaces=plain)
             case Edit() | Related():
                 return replace(value, span=self._moved(value.span))
             case list() | tuple():

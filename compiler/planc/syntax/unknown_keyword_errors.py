@@ -6,7 +6,7 @@ import re
 from dataclasses import replace
 
 from planc.diagnostics.diagnostic import Diagnostic, Edit
-from planc.diagnostics.spelling import did_you_mean, nearest
+from planc.diagnostics.spelling import mistyped_keyword
 from planc.source.span import Span
 from planc.syntax.error_context import ErrorContext
 from planc.syntax.expected_tokens import blocks_allowing, keywords
@@ -62,15 +62,17 @@ def wrong_first_word(
             help = "to change a parameter here, write `cluster NAME { set PARAM = VALUE }`"
             return replace(found, help=help)
         return found
-    suggestion = nearest(word, valid_keywords)
-    return Diagnostic(
+    plain = Diagnostic(
         "PLC0102",
         f"no line {here} can start with `{word}`",
         span,
         label="unknown keyword",
-        help=did_you_mean(word, valid_keywords) or _list_valid_keywords(valid_keywords),
-        fix=(Edit(span, suggestion),) if suggestion else (),
+        help=_list_valid_keywords(valid_keywords),
     )
+    if (suggestion := mistyped_keyword(word, valid_keywords)) is None:
+        return plain
+    fix = (Edit(span, suggestion),)
+    return replace(plain, help=f"did you mean `{suggestion}`?", fix=fix, replaces=plain)
 
 
 def _list_valid_keywords(valid_keywords: list[str]) -> str:

@@ -302,6 +302,8 @@ class CallResult(NamedValue):
 
     metadata: Mapping[str, Any] = field(default_factory=dict)
     """`outcome`, `error` and the other fields of the response."""
+    call: str = field(default="the call", kw_only=True)
+    """The call as the plan wrote it. Its failure shows only where a later line needs the value."""
 
     @property
     def _has_value(self) -> bool:
@@ -310,14 +312,14 @@ class CallResult(NamedValue):
 
     def value(self, scope: Scope) -> Any:
         if not self._has_value:
-            raise Missing(f"the call ended {self.metadata['outcome']}: {self.metadata['error']}")
+            raise failed_call(self.call, self.metadata)
         return value_of(self.known, scope)
 
     def part(self, key: Any, scope: Scope) -> Any:
         """Return a field of the value, or else of the metadata. `latency` is always planc's."""
         value = value_of(self.known, scope) if self._has_value else None
         if not isinstance(key, str) or key not in self.metadata:
-            return field_of(value if self._has_value else self.metadata, key)
+            return field_of(value if self._has_value else self.value(scope), key)
         own = field_of(self.metadata, key)
         try:
             returned = own if value is None or value == [] else field_of(value, key)
@@ -342,7 +344,7 @@ class Var(Expr):
     def value(self, scope: Scope) -> Any:
         if self.name not in scope.names:
             if response := self.response(scope):
-                raise Missing(f"the call ended {response['outcome']}: {response['error']}")
+                raise failed_call(f"the call of `let {self.name}`", response)
             raise Missing(f"there is no {self.name} here")
         return value_of(scope.names[self.name], scope)
 
@@ -398,6 +400,12 @@ class Field(Expr):
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(self.owner, self.key)
+
+
+def failed_call(call: str, response: Mapping[str, Any]) -> Missing:
+    return Missing(
+        f"{call} has no value, because it ended {response['outcome']}: {response['error']}"
+    )
 
 
 def _of_result(result: Expr, key: Any, read: Callable[[], Any], scope: Scope) -> Any:

@@ -47,17 +47,31 @@ def diagnose(text: str, folder: Path) -> list[Diagnostic]:
 
 
 @pytest.mark.parametrize(("guess", "right"), GUESSES)
-def test_a_guess_gets_the_right_form(guess: str, right: str, tmp_path: Path) -> None:
+def test_a_guess_gets_a_form_and_no_line(guess: str, right: str, tmp_path: Path) -> None:
     [found] = diagnose(scenario(guess), tmp_path)
 
-    assert apply(scenario(guess), found.fix) == scenario(right)
-    assert diagnose(scenario(right), tmp_path) == []
+    assert found.fix == ()
+    assert f"`{right}`" in " ".join((found.help, *found.notes))
 
 
 @pytest.mark.parametrize(
     "guess",
     [
         "kill n1, databse",
+        "crash n1 - n2 - ",
+        'expect n1.running == "abc" "b"',
+        'expect availability after "detected" > 9%',
+        "unless n1.running { heal }",
+        "expect n1.restarts not at most 3",
+        "expect n1.restarts stays below 3",
+        "expect(n1.restarts).toBeLessThanOrEqual(3)",
+        "Thread.sleep(500)",
+        "wait 500",
+        "wait 1s–2s",
+        "skew n1 5s",
+        "mark '{n1}'",
+        'skip "later"',
+        "run traffic for 20s or until n1.running",
         "kill databse",
         "crash a third of registers",
         "do not crash n1",
@@ -86,11 +100,79 @@ def test_an_unknown_outcome_is_not_taken_for_a_file_pattern(tmp_path: Path) -> N
     assert found.help.startswith('write "torn write" or ')
 
 
-def test_a_form_that_cannot_compile_here_comes_with_the_reason(tmp_path: Path) -> None:
-    [found] = diagnose(scenario("kill the leader"), tmp_path)
+@pytest.mark.parametrize("line", ["after 2s crash n1", "wait 2s then crash n1"])
+def test_no_help_splits_a_line_of_a_together_block(line: str, tmp_path: Path) -> None:
+    [found] = diagnose(scenario("together {", line, "heal", "}"), tmp_path)
 
     assert found.fix == ()
-    assert found.help.startswith("the form is `crash leader(registers)`, but `register` does not")
+
+
+def test_a_rewrite_leaves_the_names_of_fields_alone(tmp_path: Path) -> None:
+    request = 'let r = http GET "{url(n1)}/"'
+    text = scenario(request, "expect r.json.body.null == None")
+
+    [found] = diagnose(text, tmp_path)
+
+    assert apply(text, found.fix) == scenario(request, "expect r.json.body.null == none")
+
+
+@pytest.mark.parametrize(
+    ("line", "error"),
+    [
+        ('expect "a" == "b" + sign("key")', "there is no function `sign`"),
+        ("expect sign(None) == 1", "there is no function `sign`"),
+        ("expect absent is below 3", "`is` is not expected here"),
+    ],
+)
+def test_a_withdrawn_rewrite_leaves_the_real_error(line: str, error: str, tmp_path: Path) -> None:
+    assert diagnose(scenario(line), tmp_path)[0].message == error
+
+
+def test_a_list_of_names_is_whole_or_says_that_it_is_cut(tmp_path: Path) -> None:
+    [field] = diagnose(scenario("expect n1.exit_status_code == 0"), tmp_path)
+    many = [f"let value{number} = {number}" for number in range(40)]
+    [name] = diagnose(scenario(*many, "expect quantity == 0"), tmp_path)
+
+    assert "`exit`" in field.help
+    assert name.help.endswith(" more")
+
+
+WHOLE = f"""{HEAD}fault outage(who) {{
+  crash who for 1s
+}}
+scenario "s" {{
+  run traffic for 5s {{
+    at 1s outage(n1)
+    at 3s mark "healed"
+    at 4s mark "ended"
+  }}
+  expect availability during faults >= 50%
+  expect error rate between "healed" and "ended" == 0%
+  expect history is linearizable
+  let first = call kv.read("a")
+  when n1.running {{
+    expect first == 1
+  }}
+}}
+"""
+
+
+@pytest.mark.parametrize("mistake", ["{} ?", "? {}", "{} absent", "{}x"])
+@pytest.mark.parametrize("number", range(WHOLE.count("\n")))
+def test_one_mistake_gives_one_error(number: int, mistake: str, tmp_path: Path) -> None:
+    lines = WHOLE.split("\n")
+    assert diagnose(WHOLE, tmp_path) == []
+    lines[number] = mistake.format(lines[number])
+
+    found = diagnose("\n".join(lines), tmp_path)
+
+    assert [each.span.line for each in found] in ([], [number + 1]), found
+
+
+def test_a_broken_line_hides_no_error_of_another_scenario(tmp_path: Path) -> None:
+    text = scenario("crash ?") + 'scenario "t" {\n  crash absent\n}\n'
+
+    assert [each.code for each in diagnose(text, tmp_path)] == ["PLC0111", "PLC0201"]
 
 
 @pytest.mark.parametrize(
@@ -112,7 +194,7 @@ def test_a_block_without_braces_is_one_error(text: str, tmp_path: Path) -> None:
 def test_only_certain_fixes_are_applied(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     certain = {
         "partiton n1 | n2": "partition n1 | n2",
-        "delay n1 by 200ms for 5s  # why": "slow links of n1 by 200ms for 5s  # why",
+        "wait 5 seconds  # why": "wait 5s  # why",
         "expect availability is at least 99%": "expect availability >= 99%",
     }
     guessed = ["terminate n1", "stress cpu on n1", "expect latency < 1s", "expect downtime < 3"]
@@ -158,22 +240,22 @@ def test_a_fix_that_interprets_a_word_is_only_suggested(guess: str, tmp_path: Pa
         "expect disk usage of n1 < 80%",
     ],
 )
-def test_an_unknown_idea_gets_no_unrelated_form(guess: str, tmp_path: Path) -> None:
+def test_an_unknown_idea_gets_no_line(guess: str, tmp_path: Path) -> None:
     [found] = diagnose(scenario(guess), tmp_path)
 
     assert not found.fix
-    assert not [each for each in ("closest form", "for example", "ramp") if each in found.help]
+    assert "write" not in found.help
 
 
 def test_the_formatter_prints_no_untried_suggestion(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    (tmp_path / "x.plan").write_text(scenario("freeze n1", "expect history on x1 is linearizable"))
+    (tmp_path / "x.plan").write_text(scenario("wait 5 seconds", "expect absent is below 3"))
     monkeypatch.chdir(tmp_path)
 
     assert main(["fmt", "x.plan"]) == 1
     out = capsys.readouterr().out
-    assert ("write `pause n1`" in out, "history is on" in out) == (True, False)
+    assert ("write `wait 5s`" in out, "absent < 3" in out) == (True, False)
 
 
 def test_suggestions_past_the_budget_are_withdrawn(
@@ -203,11 +285,7 @@ def test_the_deadline_ends_the_advice_but_not_the_fixes(
         ("x = x + 1", "set x = x + 1"),
         ("x *= 2 + 3", "set x = x * (2 + 3)"),
         ("x++", "set x = x + 1"),
-        ("while x < 3 { set x = 3 }", "repeat until not (x < 3) within 10s { set x = 3 }"),
-        ("while x != 3 { set x = 3 }", "repeat until x == 3 within 10s { set x = 3 }"),
-        ("repeat until x > 2 { set x = 3 }", "repeat until x > 2 within 10s { set x = 3 }"),
         ("for i from 1 to 3 { set x = i }", "for i in 1..3 { set x = i }"),
-        ("for i in range(3) { set x = i }", "for i in 0..3 - 1 { set x = i }"),
     ],
 )
 def test_a_guessed_update_or_loop(guess: str, right: str, tmp_path: Path) -> None:

@@ -46,20 +46,14 @@ LIBRARIES = {
 }
 FIXES = """
 scenario: expect n1.metrics.requests_total > 0 => expect metric(n1, "requests_total") > 0
-scenario: expect all(x.name == "red" for x in found) => expect all(found.name == "red")
-scenario: expect any([n.running for n in nodes(web)]) => expect any(nodes(web).running)
-scenario: expect len([x for x in found if x.id > 1]) == 1 => expect count(found.id > 1) == 1
-scenario: expect [x.id for x in found] == [1] => expect found.id == [1]
 scenario: expect length(found) == 1 => expect count(found) == 1
 scenario: expect found.id == 1, "it is the first" => expect found.id == 1 # it is the first
 scenario: expect found.headers.Retry-After == "1" => expect found.headers["Retry-After"] == "1"
 scenario: expect call shop.show(1) has body.id == 1 => expect call shop.show(1) has json.id == 1
 scenario: expect call shop.show(1) fails on n1 => expect call shop.show(1) on n1 fails
-scenario: expect not call shop.show(1) => expect call shop.show(1) fails
 scenario: expect shop.show(1) has code == 404 => expect call shop.show(1) has code == 404
 scenario: shop.drop(1) => call shop.drop(1)
 scenario: let r = shop.show(1) => let r = call shop.show(1)
-scenario: call shop.show(id: 1) => call shop.show(1)
 scenario: call shop.show(1) until code == 200 within 5s => within 5s call shop.show(1) has code
 scenario: eventually within 5s { expect n1.running } => eventually within 5s n1.running
 scenario: http GET "/me" on n1 => http GET "{url(n1)}/me"
@@ -70,9 +64,7 @@ scenario: warm_up() => use "unused.plan"
 scenario: steps "a" { let t = 1 }; steps "b" { call shop.drop(t) } => let t = none; steps "a" { set
 service: env TTL = "{lifetime}" => env TTL = "{param.lifetime}"
 service: env PORT = "{http}" => env PORT = "{port.http}"
-service: env URL = billing.url => env URL = "{billing.url}"
 service: env URL = "{url(billing)}" => env URL = "{billing.url}"
-service: env WORKERS = 3 => env WORKERS = "3"
 cluster: depends on postgres_nodes => use "planc/postgres"
 client: headers { A: "b", "X-Y": "z" } => header A "b"; header "X-Y" "z"
 client: me(t) GET "/me" returns json header A "{t}" => me(t) GET "/me" header A "{t}" returns json
@@ -90,7 +82,6 @@ HELPS = """
 scenario: expect call shop.show(1) has name == "a" => write `value.name`
 scenario: expect call shop.drop(1) has value == 1 => only an operation with `returns`
 scenario: expect shop.show(1).id == 1 => after `let NAME =`
-scenario: expect all(x.a > 0 for x in found if x.b == 1) => `all(found.name == "red")`
 scenario: expect all(1 == 1) => name a list
 scenario: expect n1.metrics["a"] > 1 => `metric(n1, "NAME")`
 scenario: call show(1) => `call CLIENT.show(...)`

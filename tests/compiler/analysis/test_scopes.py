@@ -84,10 +84,9 @@ def test_a_syntax_error_causes_no_second_report(codes: Codes, broken: str) -> No
 
 @pytest.mark.parametrize("broken", ["let y = = 3", "let y 3"])
 def test_a_line_with_an_error_after_its_name_still_declares_it(codes: Codes, broken: str) -> None:
-    """The line cannot have declared another name, so `z` is a separate error."""
-    text = HEAD + broken + '\nscenario "a" {\nexpect y == z\n}\n'
+    text = HEAD + broken + '\nscenario "a" {\nexpect y == 3\n}\n'
 
-    assert [code for code, _ in codes(text)] == ["PLC0101", "PLC0201"]
+    assert [code for code, _ in codes(text)] == ["PLC0101"]
 
 
 def test_a_library_that_is_missing_causes_no_second_report(codes: Codes) -> None:

@@ -12,6 +12,7 @@ from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.diagnostics import Severity, did_you_mean
 from planc.source.span import Span
 from planc_vocabulary.limits import Limit
+from planc_vocabulary.phrases import available_names
 
 
 class Reach(IntEnum):
@@ -67,7 +68,7 @@ class Findings:
 
     def unknown(self, name: str, span: Span, message: str, word: str, known: Iterable[str]) -> None:
         names = list(dict.fromkeys(known))
-        listed = ", ".join(f"`{each}`" for each in names[:8]) or "none"
+        listed = available_names(names) or "none"
         self.failure(name, span, message, did_you_mean(word, names) or f"available: {listed}")
 
     def within(self, limit: Limit, value: object, span: Span) -> bool:

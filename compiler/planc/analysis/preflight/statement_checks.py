@@ -29,6 +29,7 @@ from planc.source.span import Span
 from planc.vocabulary import FAULTS
 from planc_vocabulary import limits
 from planc_vocabulary.faults import kinds_of
+from planc_vocabulary.phrases import available_names
 from planc_vocabulary.port_selection import having_port
 from planc_vocabulary.protocols import get_protocol
 
@@ -335,7 +336,7 @@ class StatementChecker:
                 "which-cluster", span, message, "specify the target: call ... on NODES"
             )
         elif is_implicit and len(groups := _stack_groups(on, client)) > 1:
-            message = f"`{client.name}` could call {', '.join(f'`{each}`' for each in groups[:6])}"
+            message = f"`{client.name}` could call {available_names(groups)}"
             help = f"specify the target: call ... on {groups[0]}"
             self.findings.failure("which-cluster", span, message, help)
         elif client.port is not None:

@@ -35,7 +35,7 @@ $ planc check plans/unit.plan
 error[PLC0301]: the duration of `wait` must be a duration, but this is a number
  --> plans/unit.plan:4:8
 ...
-  = help: did you mean `5s`?
+  = help: add a unit, such as `ms`, `s` or `min`
 ...
 ```
 

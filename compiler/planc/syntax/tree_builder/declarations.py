@@ -118,15 +118,13 @@ class Declarations(Statements):
     def ready(self, span: Span, children: Children) -> n.Ready:
         """A missing deadline becomes the default one, which has no width in the source."""
         probe, has, within = children
-        if within is None and (timeout := getattr(probe, "timeout", None)):
-            deadline = f"within {self.source.text[timeout.span.start : timeout.span.end]}"
+        if within is None and getattr(probe, "timeout", None):
             self.report(
                 "PLC0118",
                 self.span(span.end, span.end),
                 "`timeout` limits one request, so this probe also needs a deadline",
                 label="`within` is missing",
-                help=f"write ` {deadline}` at the end of the line",
-                replace=f" {deadline}",
+                help="add `within DURATION` at the end of the line",
             )
         default = n.Quantity(self.span(span.end, span.end), _READY_SECONDS, "s")
         return n.Ready(span, probe, has, within or default)

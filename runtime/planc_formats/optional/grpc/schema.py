@@ -21,7 +21,7 @@ from google.protobuf import (
     wrappers_pb2,
 )
 
-from planc_vocabulary.phrases import backquoted, first_few, join_words
+from planc_vocabulary.phrases import backquoted, first_few
 
 Descriptor = Any
 """A descriptor of any kind. Their classes depend on protobuf's implementation."""
@@ -91,7 +91,7 @@ def find_service(name: str, known: Sequence[str]) -> str:
     """Return the full name of a service. Its package is optional if the name is unique."""
     found = [name] if name in known else [each for each in known if each.endswith(f".{name}")]
     if len(found) > 1:
-        choices = join_words(backquoted(found[:_MAX_LISTED]), "or")
+        choices = first_few(backquoted(found), _MAX_LISTED, separator=" or ", last=" or ")
         raise SchemaError(f"several services are named `{name}`", f"write {choices}")
     if not found:
         short = [each.rpartition(".")[2] for each in known]

@@ -34,6 +34,7 @@ from planc_runtime.interfaces.fault_rules import (
     ResourceRule,
 )
 from planc_vocabulary.disk_outcomes import ChosenOutcome
+from planc_vocabulary.phrases import first_few
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.event_loop import SimLoop
@@ -195,7 +196,7 @@ class FaultMixin:
             )
         lost = target.host.disk.lose_unsynced(pattern, chosen)
         if target.host.disk.unmodelled:
-            reasons = "; ".join(target.host.disk.unmodelled[:_MAX_SHOWN])
+            reasons = first_few(target.host.disk.unmodelled, _MAX_SHOWN, separator="; ")
             refusal = NotSupported(
                 "sim",
                 f"model a power cut of node {node!r}: {reasons}",
@@ -219,7 +220,7 @@ class FaultMixin:
         flipped = disk.flip_bits(glob, count, draw)
         if not flipped:
             return skipped(f"no non-empty file matches {glob!r} in the data directory of {node}")
-        places = ", ".join(f"{name} bit {bit}" for name, bit in flipped[:_MAX_SHOWN])
+        places = first_few((f"{name} bit {bit}" for name, bit in flipped), _MAX_SHOWN)
         return installed(f"{len(flipped)} bits flipped on {node}: {places}", flipped=flipped)
 
     async def damage_files(

@@ -14,6 +14,7 @@ from planc_runtime.engine.monitor.merged_log import fault_markers
 from planc_runtime.history import Operation
 from planc_runtime.plan.excerpts import excerpt
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary
+from planc_vocabulary.phrases import some_names
 
 SHOWN = 6
 """The maximum number of log lines, and of fault markers between them."""
@@ -69,7 +70,7 @@ def lines_near(
     first, last = min(rows)[0], max(rows)[0]
     markers = [(at, -1, text) for at, text in fault_markers(faults) if first <= at <= last]
     return [
-        f"the log lines nearest to the violation that mention {', '.join(subject.names[:3])}:",
+        f"the log lines nearest to the violation that mention {some_names(subject.names, 3)}:",
         *(f"{at:9.3f} s  {text}" for at, _, text in sorted(rows + markers[-SHOWN:])),
     ]
 

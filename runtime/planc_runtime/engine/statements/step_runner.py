@@ -230,21 +230,23 @@ class StepRunner:
         reply = await self._executor.call(
             first, rest[0], rest[1:], on, must=must, origin=origin, location=step.location
         )
-        fields = reply.call_fields
+        fields, call = reply.call_fields, f"the earlier `{step.describe()}`"
         if why := why_unsent(first, reply, self._faults):
             pending, text = self._recorder.pending, step.describe()
             entry = pending.omit(
                 step.location, text, f"`{text}` was never sent: {why}; {UNSENT_HELP}"
             )
             acknowledge = partial(pending.discard, entry)
-            return UnsentResult(None, None, step.location, fields, acknowledge=acknowledge)
+            return UnsentResult(
+                None, None, step.location, fields, call=call, acknowledge=acknowledge
+            )
         quotes = (partial(exchange_of, reply),)
         if is_not_found(first, rest[0], reply):
             assume = partial(self._executor.assume_absent, first, rest[0], reply)
             return AbsentResult(None, None, step.location, fields, assume=assume, quotes=quotes)
         is_data = reply.value is not None and first.operations[rest[0]].meaning.verb == "read"
         return (DataResult if is_data else CallResult)(
-            reply.value, None, step.location, fields, quotes=quotes
+            reply.value, None, step.location, fields, call=call, quotes=quotes
         )
 
     async def wait_until(self, condition: Any, within: Any) -> None:

@@ -49,7 +49,9 @@ def test_the_result_of_a_call_has_the_same_fields_for_every_outcome(play: Any) -
         """
     summary = play(both)
     assert [each.result for each in summary.expectations] == ["passed"] * 3 + ["failed"]
-    assert "the call ended fail: 421" in summary.expectations[-1].measured
+    measured = summary.expectations[-1].measured
+    assert "the earlier `call kv.read(a)`" in measured
+    assert "has no value, because it ended fail: 421" in measured
 
 
 def test_an_http_step_shows_status_headers_json_and_latency(play: Any) -> None:

@@ -25,6 +25,7 @@ from planc_runtime.optional.backends.external.audit_filter import (
 )
 from planc_runtime.optional.backends.external.node import RemoteServer
 from planc_vocabulary.faults import HOOKED_FAULTS
+from planc_vocabulary.phrases import some_names
 from planc_vocabulary.server_addresses import Address, parse_address
 
 _MAX_LISTED = 5
@@ -58,10 +59,10 @@ class ExternalWorld:
     def broken(self) -> str | None:
         """A refused connection looks like a failure of the system, so the run has no verdict."""
         addresses = [*self._hosts.refused, *refused_in_python_processes(self._refusals)]
-        if not (refused := [*map(str, dict.fromkeys(addresses))][:_MAX_LISTED]):
+        if not (refused := some_names(map(str, addresses), _MAX_LISTED)):
             return None
         return (
-            f"planc refused a connection to {', '.join(refused)}, which the command line does not "
+            f"planc refused a connection to {refused}, which the command line does not "
             "name\nif the test may reach it, add `--allow-host` for it"
         )
 
