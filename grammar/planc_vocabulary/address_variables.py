@@ -6,6 +6,8 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
+from planc_vocabulary.port_selection import url_scheme
+
 
 class NodeAddress(NamedTuple):
     cluster: str
@@ -30,5 +32,5 @@ def _addresses(node: NodeAddress) -> dict[str, str]:
     found = dict.fromkeys(("IP", "HOST"), node.host)
     for name, port in reversed(list(node.ports.items())):
         found["PORT"] = found[f"PORT_{name}"] = str(port)
-        found["URL"] = f"{'https' if name in node.tls else 'http'}://{node.host}:{port}"
+        found["URL"] = f"{url_scheme(name, port, uses_tls=name in node.tls)}://{node.host}:{port}"
     return found

@@ -84,8 +84,6 @@ class FaultDefinition:
     function: bool = False
     """Whether `planc_runtime.api` has a function of this name. Other faults use `inject`."""
     traits: Trait = Trait.NONE
-    fallback: str = ""
-    """The capability of the link fault that replaces a Byzantine one without its hook."""
 
     @property
     def form(self) -> str:
@@ -156,8 +154,8 @@ def _clock(kind: str, amount: Amount) -> FaultDefinition:
     return FaultDefinition(kind, sentence, "clock", kind, amount, negative=True, function=True)
 
 
-def _byzantine(kind: str, sentence: str, fallback: str = "") -> FaultDefinition:
-    return FaultDefinition(kind, sentence, "byzantine", HOOKS, function=True, fallback=fallback)
+def _byzantine(kind: str, sentence: str) -> FaultDefinition:
+    return FaultDefinition(kind, sentence, "byzantine", HOOKS, function=True)
 
 
 FAULTS: dict[str, FaultDefinition] = {
@@ -255,8 +253,8 @@ FAULTS: dict[str, FaultDefinition] = {
         _byzantine("lie", "make {nodes} lie"),
         _byzantine("equivocate", "make {nodes} equivocate"),
         _byzantine("replay", "make {nodes} replay"),
-        _byzantine("silence", "silence {nodes}", fallback="partition"),
-        _byzantine("corrupt_messages", "corrupt messages of {nodes}", fallback="corrupt"),
+        _byzantine("silence", "silence {nodes}"),
+        _byzantine("corrupt_messages", "corrupt messages of {nodes}"),
     ]
 }  # fmt: skip
 """The faults by kind, in the order of the documentation."""

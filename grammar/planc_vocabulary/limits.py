@@ -7,6 +7,7 @@ can compute, the runtime checks the others, and the manual shows this table.
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass
 
 _YEAR = 366 * 24 * 3600
@@ -144,3 +145,11 @@ LEVEL_SAMPLES = 5
 """The fewest samples on which `levels off` gives a verdict."""
 LOOP_EXTENSION = 4
 """While a value of `levels off` grows, its `repeat` runs up to this multiple of its count."""
+
+
+def share_of(share: float, nodes: int) -> int:
+    """Return how many nodes `any 30% of` takes: the nearest whole number, and at least one.
+
+    A half is rounded down, so that 50% is never a majority.
+    """
+    return max(1, math.ceil(round(share * nodes, 9) - 0.5))

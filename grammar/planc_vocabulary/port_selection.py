@@ -1,4 +1,4 @@
-"""Lookup of a port that a plan gives by its name or by its number, such as `http` or `8080`."""
+"""Lookup of a port by its name or its number, such as `http` or `8080`, and of its URL scheme."""
 
 from __future__ import annotations
 
@@ -6,6 +6,10 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import TypeVar
 
 T = TypeVar("T")
+
+ADDRESS_FIELDS = ("host", "port", "ports", "endpoint", "url")
+"""The fields that nodes, clusters and mocks share."""
+_WITH_TLS = {"http": "https", "redis": "rediss", "amqp": "amqps"}
 
 
 def declares(ports: Mapping[str, int], port: str) -> bool:
@@ -17,6 +21,21 @@ def port_number(ports: Mapping[str, int], port: str | None) -> int | None:
     if port is None:
         return next(iter(ports.values()), None)
     return ports.get(port, int(port) if port.isdecimal() else None)
+
+
+def url_scheme(name: str, number: int, *, uses_tls: bool) -> str:
+    """Return the scheme of the product that a port is named after or whose usual number it has.
+
+    Any other port speaks HTTP, as a client does without `over`.
+    """
+    scheme = "http"
+    if name not in ("http", "https"):
+        from planc_vocabulary.products import PRODUCTS
+
+        named = (each.scheme for each in PRODUCTS if name in each.words)
+        numbered = (each.scheme for each in PRODUCTS if number == each.port)
+        scheme = next(named, next(numbered, scheme))
+    return _WITH_TLS.get(scheme, scheme) if uses_tls else scheme
 
 
 def having_port(

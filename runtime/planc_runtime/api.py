@@ -262,11 +262,14 @@ from planc_runtime.plan.node_targets import clients as clients
 from planc_runtime.plan.node_targets import each as each
 from planc_runtime.plan.node_targets import followers as followers
 from planc_runtime.plan.node_targets import group as group
+from planc_runtime.plan.node_targets import joined as joined
 from planc_runtime.plan.node_targets import leader as leader
 from planc_runtime.plan.node_targets import leaders as leaders
+from planc_runtime.plan.node_targets import leaving_out as leaving_out
 from planc_runtime.plan.node_targets import majority as majority
 from planc_runtime.plan.node_targets import minority as minority
 from planc_runtime.plan.node_targets import node as node
+from planc_runtime.plan.node_targets import node_named as node_named
 from planc_runtime.plan.node_targets import nodes_of as nodes_of
 from planc_runtime.plan.node_targets import others as others
 from planc_runtime.plan.node_targets import running as running

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from functools import partial
 from random import Random
 
 from planc_runtime.backend_support.fault_handles import CallbackHandle
-from planc_runtime.errors import NotSupported
+from planc_runtime.errors import CannotRun
 from planc_runtime.faults import hook_faults, link_faults, pod_faults, process_faults
 from planc_runtime.faults.capability_checks import needed_by, require
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
@@ -85,7 +86,7 @@ async def _apply(
         case kind if FAULTS[kind].category == "link":
             return await link_faults.impair(fault, targets, topology, rng)
         case kind if FAULTS[kind].category == "byzantine":
-            return await _apply_byzantine_fault(fault, targets, topology, rng)
+            return await _apply_byzantine_fault(fault.kind, nodes)
     from planc_runtime.faults.host_faults import apply_host_fault
 
     return [
@@ -93,21 +94,14 @@ async def _apply(
     ]
 
 
-async def _apply_byzantine_fault(
-    fault: Fault, targets: Targets, topology: FaultTopology, rng: Random
-) -> list[FaultHandle]:
-    kind = fault.kind
-    if all(kind in node.hooks for node in targets.all):
-        return [await _enable_hook(node, kind) for node in targets.all]
-    capability = FAULTS[kind].fallback
-    if not capability or capability not in topology.world.capabilities:
-        lacking = next(p for p in targets.all if kind not in p.hooks)
-        raise NotSupported(
-            topology.world.name,
-            f"make {lacking.name} {kind.replace('_', ' ')}",
-            help=f"declare `hook {kind.replace('_', '-')} REQUEST` in its service",
-        )
-    return await link_faults.impair(fault, targets, topology, rng)
+async def _apply_byzantine_fault(kind: str, nodes: Sequence[FaultTarget]) -> list[FaultHandle]:
+    for node in nodes:
+        if kind not in node.hooks:
+            raise CannotRun(
+                f"the service of {node.display_name} has no hook `{kind}`",
+                help=f'declare it in the service: hook {kind} POST "/path"',
+            )
+    return [await _enable_hook(node, kind) for node in nodes]
 
 
 async def _enable_hook(node: FaultTarget, kind: str) -> FaultHandle:

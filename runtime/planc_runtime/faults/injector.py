@@ -14,7 +14,7 @@ from random import Random
 from typing import Any, Protocol
 
 from planc_runtime.backend_support.fault_handles import CallbackHandle
-from planc_runtime.errors import PlancError, StepFailed
+from planc_runtime.errors import Inconclusive, PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import (
     DECLARED_FAULT,
     ActiveFault,
@@ -72,7 +72,8 @@ from planc_runtime.plan.ambiguous_names import stable_text
 from planc_runtime.plan.expr import Expr, NamedValue, let, value_of
 from planc_runtime.plan.fault_formatting import applied_text
 from planc_runtime.plan.node_targets import NodeGroup
-from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.scope import Missing, NotNodes, WrongItems
 from planc_runtime.plan.upgrades import Upgrade
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.plan.variables import Assignment, ScopedBlock
@@ -403,7 +404,8 @@ class FaultInjector:
             return actions if isinstance(actions, list | tuple) else [actions]
 
         loop = self._loop_together if action.together else self._loop
-        await loop(entry, await self._statements.values.items(action.values), body)
+        items = await self._statements.values.items(action.values, action.location)
+        await loop(entry, items, body)
 
     async def _heal(self, action: Heal) -> None:
         armed, nodes = self._faults.armed, None
@@ -431,10 +433,16 @@ class FaultInjector:
         try:
             targets = await resolve_targets(fault, self._context, self._topology, rng)
             if any(each.is_mock for each in targets.all) and not affects_mocks(fault.kind):
-                raise Missing("its target is a mock, and this fault needs a node")
+                message = f"`{entry.text}` needs a node, but its target is a mock"
+                raise NotNodes(message, help="name nodes, or choose a fault that a mock can get")
+        except WrongItems:
+            raise
         except Missing as missing:
             self._faults.miss(fault, missing.message)
             pending.complete(entry)  # A fault without a target is reported through its record.
+            if self._is_alone:
+                # The next lines would blame the system for the effect that is missing.
+                raise Inconclusive(f"`{entry.text}` has no target: {missing.message}") from None
             return
         entry.progress = ""
         check_counts(fault.location, entry.text, targets_of(fault), self._context, self._pending)
@@ -637,7 +645,10 @@ def _may_start_node(action: Action) -> bool:
 
 def _is_rolling(fault: Fault) -> bool:
     target = fault.targets[0] if fault.targets else None
-    return fault.every is not None or (isinstance(target, NodeGroup) and target.how == "each")
+    while isinstance(target, NamedValue):
+        target = target.known
+    is_each = isinstance(target, NodeGroup | NodeSet) and target.how == "each"
+    return fault.every is not None or is_each
 
 
 def _is_permanent(fault: Fault) -> bool:

@@ -88,7 +88,7 @@ def _links(
             return frozenset(both_ways(sides[0], outside))
         case "refuse":
             return frozenset(one_way(sides[1] if len(sides) > 1 else outside, sides[0]))
-        case "silence" | "corrupt_messages" | "cut_silently" | "cut_mid_reply":
+        case "cut_silently" | "cut_mid_reply":
             return frozenset(one_way(sides[0], outside))
     assert fault.links is not None, fault.kind
     match fault.links.kind:
@@ -140,8 +140,6 @@ def rule_for(kind: str, amounts: dict[str, float]) -> LinkRule:
             return LinkRule(forget=True)
         case "cut_mid_reply":
             return LinkRule(cut_replies=True)
-        case "corrupt_messages":
-            return LinkRule(corrupt=1.0)
         case _:
             return CUT
 

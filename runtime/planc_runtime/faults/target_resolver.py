@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from random import Random
 from typing import Any
@@ -12,11 +13,18 @@ from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopolog
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.comparisons import Range
-from planc_runtime.plan.entities import Mock
-from planc_runtime.plan.expr import Expr, NamedValue, value_of
+from planc_runtime.plan.expr import Expr, describe, subexpressions, value_of
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.node_targets import AnyOf, Clients, NodeGroup, Others, nodes_in
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.node_targets import (
+    AnyOf,
+    Clients,
+    NodeGroup,
+    Others,
+    as_nodes,
+    is_mock,
+    nodes_in,
+)
+from planc_runtime.plan.scope import Missing, Scope, WrongItems
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
@@ -47,8 +55,8 @@ async def resolve_targets(
     while True:
         try:
             return _resolve(fault, context, topology, rng, began)
-        except Missing:
-            if context.now() >= began + TARGET_TIMEOUT:
+        except Missing as missing:
+            if isinstance(missing, WrongItems) or context.now() >= began + TARGET_TIMEOUT:
                 raise
         rng.setstate(state)
         await context.observed()
@@ -68,18 +76,19 @@ def check_counts(
     pending: PendingStatements,
 ) -> None:
     """Record a statement as incomplete where `any N of` finds fewer than N nodes."""
-    for target in targets:
-        if isinstance(target, AnyOf):
+    choices = (each for target in targets for each in subexpressions(target))
+    for choice in (each for each in choices if isinstance(each, AnyOf)):
+        # A choice in a branch that is not taken may have no value.
+        with suppress(Missing):
             scope = context.scope(Random(0))
-            wanted = int(value_of(target.count, scope))
-            found = len(nodes_in(target.target, scope))
+            found = nodes_in(choice.target, scope)
+            wanted, _ = choice.size(found, scope)
             reason = (
-                f"`{text}` asks for {wanted} nodes, but `{target.target.describe()}` had only "
-                f"{found}; ask for fewer, or wait until there are enough"
+                f"`{text}` asks for {wanted} nodes, but `{describe(choice.target)}` had only "
+                f"{len(found)}; ask for fewer, or wait until there are enough"
             )
-            pending.at_least_once(location, target.describe(), reason if found < wanted else "")
-        elif isinstance(target, NodeGroup):
-            check_counts(location, text, target.targets, context, pending)
+            is_short = len(found) < wanted
+            pending.at_least_once(location, choice.describe(), reason if is_short else "")
 
 
 def _resolve(
@@ -94,7 +103,7 @@ def _resolve(
     sides = tuple(found[position] for position in range(len(targets)))
     for target, side in zip(targets, sides, strict=True):
         if not side and not isinstance(target, Clients):
-            raise Missing(f"{target.describe()} is empty")
+            raise Missing(f"{describe(target)} is empty")
     scope = context.scope(rng)
     amounts = {name: drawn(value_of(v, scope), rng) for name, v in fault.params.items()}
     if limit := limits.of_fault(fault.kind, FAULTS[fault.kind].amount):
@@ -118,27 +127,25 @@ def resolve_nodes(
     scope = context.scope(rng, taken)
     if began is not None:
         scope = replace(scope, since=began)
-    members = (
-        target.targets if isinstance(target, NodeGroup) and target.how == "group" else (target,)
-    )
     known = {(p.cluster, p.name): p for p in topology.nodes()}
     found: list[FaultTarget] = []
-    for member in members:
-        if (mock := _mock_in(member, scope)) is not None:
-            found.append(mock)
+    for member in _members(target, scope):
+        if is_mock(member):
+            found.append(member)
         else:
-            found += (known[node.cluster, node.name] for node in nodes_in(member, scope))
-    return tuple(dict.fromkeys(found)) if len(members) > 1 else tuple(found)
+            found += (known[node.cluster, node.name] for node in as_nodes(member, target, scope))
+    return tuple(dict.fromkeys(found))
 
 
-def _mock_in(target: Expr, scope: Scope) -> FaultTarget | None:
-    """Return the mock that a target names, also through a variable or a parameter."""
-    named: Any = target
-    while isinstance(named, NamedValue):
-        named = named.known
-    if isinstance(named, Mock):
-        named = named.value(scope)
-    return named if getattr(named, "is_mock", False) is True else None
+def _members(target: Any, scope: Scope) -> Iterator[Any]:
+    """Yield the values in a target. A list that has a mock is no set, and so is not yet flat."""
+    is_list = isinstance(target, NodeGroup) and target.how == "group"
+    found = target.targets if is_list else value_of(target, scope)
+    if isinstance(found, list | tuple):
+        for each in found:
+            yield from _members(each, scope)
+    else:
+        yield found
 
 
 def drawn(amount: Any, rng: Random) -> Any:
@@ -157,4 +164,4 @@ def seconds_of(duration: Any, context: Evaluator, rng: Random) -> float | None:
 
 
 def _is_others(target: Expr) -> bool:
-    return isinstance(target, Others)
+    return any(isinstance(each, Others) for each in subexpressions(target))

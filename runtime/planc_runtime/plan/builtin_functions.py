@@ -22,22 +22,18 @@ from planc_runtime.plan.expr import (
     subexpressions,
     value_of,
 )
-from planc_runtime.plan.node_targets import with_port
+from planc_runtime.plan.node_targets import AsNodes, nodes_in, with_port
 from planc_runtime.plan.nodeset import Each, NodeSet, NodeView, Records, field_of
 from planc_runtime.plan.scope import COOKIE_JAR, Missing, Scope, WrongType
 from planc_runtime.plan.value_formatting import as_text, show
 from planc_vocabulary.port_selection import port_number
 
 
-def _per_node(of_one: Callable[[NodeView], Any], target: Any) -> Any:
+def _per_node(of_one: Callable[[NodeView], Any], target: NodeSet) -> Any:
     """Apply a function to one node, or to each node of a set."""
-    if not isinstance(target, NodeSet):
-        raise TypeError(f"{show(target)} is not a node")
-    if len(target) == 1:
-        return of_one(target.nodes[0])
-    if target.single or not target.nodes:
+    if not target.nodes:
         raise Missing("there is no such node")
-    return Each(of_one(node) for node in target)
+    return of_one(target.nodes[0]) if target.is_one_node else Each(map(of_one, target))
 
 
 def _text_per_node(read: Callable[[NodeView], str], target: Any) -> Any:
@@ -76,8 +72,6 @@ def _element_at(position: int) -> Callable[[Any], Any]:
     def of(values: Any) -> Any:
         if not len(values):
             raise Missing("the list is empty")
-        if isinstance(values, NodeSet):
-            return NodeSet((values.nodes[position],), single=True)
         return values[position]
 
     return of
@@ -146,14 +140,19 @@ def host_and_port(node: NodeView, port: str | None) -> tuple[str, int]:
     return node.host, number
 
 
-def _url(target: Any, port: str | None = None) -> Any:
-    if not isinstance(target, NodeSet):
-        return target.field("url")
-    return _per_node(lambda node: f"{_scheme(node, port)}://{endpoint_of(node, port)}", target)
+def url_of(node: NodeView, port: str | None) -> str:
+    endpoint = endpoint_of(node, port)
+    return f"{node.scheme(port)}://{endpoint}"
 
 
-def _scheme(node: NodeView, port: str | None) -> str:
-    return "https" if uses_tls(node, port) else "http"
+def _address(name: str, of_node: Callable[[NodeView, Any], str], target: Any, port: Any) -> Expr:
+    def read(found: Any, port: Any = None) -> Any:
+        if not isinstance(found, NodeSet):
+            return found.field(name)  # A mock has only one port.
+        return _per_node(lambda node: of_node(node, port), found)
+
+    given = AsNodes(with_port(target, port), accepts_mock=True)
+    return Call(name, read, (given,) if port is None else (given, port))
 
 
 def uses_tls(node: NodeView, port: str | None) -> bool:
@@ -175,8 +174,8 @@ class CountBy(Expr):
         return len(self._most(scope)[1])
 
     def _most(self, scope: Scope) -> tuple[Any, NodeSet]:
-        name = getattr(self.cluster, "name", None) or value_of(self.cluster, scope).nodes[0].cluster
-        return scope.system().most_seen(name, self.role, self.by, scope.since)
+        among = nodes_in(self.cluster, scope)
+        return scope.system().most_seen(among, self.role, self.by, scope.since)
 
     def describe(self) -> str:
         return f"count({self.words} by {self.by})"
@@ -486,15 +485,27 @@ def reads_cookie(thing: Any) -> bool:
     return any(isinstance(each, Call) and each.function is _cookie for each in parts)
 
 
+def _observation(
+    name: str, over: Callable[..., Any], read: Callable[..., Any], target: Any, *arguments: Any
+) -> Expr:
+    def observe(nodes: NodeSet, *values: Any) -> Any:
+        return over(lambda node: read(node, *values), nodes)
+
+    return Call(name, observe, (AsNodes(target), *arguments))
+
+
 def role(target: Any) -> Expr:
     """Return the role a node was last seen in."""
-    return Call("role", lambda t: _per_node(lambda node: node.field("role"), t), (target,))
+    return _observation("role", _per_node, lambda node: node.field("role"), target)
 
 
 class StatusOf(Field):
     """`status(n1)`: equivalent to `n1.status`, but printed as it was written."""
 
     __slots__ = ()
+
+    def value(self, scope: Scope) -> Any:
+        return Field(AsNodes(self.owner), self.key).value(scope)
 
     def describe(self) -> str:
         return f"status({self.owner.describe()})"
@@ -507,57 +518,57 @@ def status_of(target: Any) -> Expr:
 
 def log_of(target: Any) -> Expr:
     """Return a node's log output."""
-    return Call("log", lambda t: _text_per_node(_read_log, t), (target,))
+    return _observation("log", _text_per_node, _read_log, target)
 
 
 def file(target: Any, path: Any) -> Expr:
     """Return the contents of a file in a node's data directory."""
-    return Call("file", lambda t, p: _text_per_node(lambda n: _read_file(n, p), t), (target, path))
+    return _observation("file", _text_per_node, _read_file, target, path)
 
 
 def file_size(target: Any, path: Any) -> Expr:
     """Return the number of bytes of a file in a node's data directory."""
-    return Call("file_size", lambda t, p: _per_node(lambda n: _file_size(n, p), t), (target, path))
+    return _observation("file_size", _per_node, _file_size, target, path)
 
 
 def files(target: Any, pattern: Any) -> Expr:
     """Return the paths below a node's data directory that match a pattern."""
-    return Call("files", lambda t, p: _per_node(lambda n: _list_files(n, p), t), (target, pattern))
+    return _observation("files", _per_node, _list_files, target, pattern)
 
 
 def metric(target: Any, name: Any) -> Expr:
     """Return a sample from a node's /metrics page."""
-    return Probe("metric", (target, name))
+    return Probe("metric", (AsNodes(target), name))
 
 
 def is_ready(target: Any) -> Expr:
     """Return whether all given nodes are running and pass their readiness probe now."""
-    return Probe("ready", (target,))
+    return Probe("ready", (AsNodes(target),))
 
 
 def memory(target: Any) -> Expr:
     """Return a node's memory usage in bytes."""
-    return Probe("memory", (target,))
+    return Probe("memory", (AsNodes(target),))
 
 
 def open_files(target: Any) -> Expr:
     """Return how many files and sockets a node has open."""
-    return Probe("open_files", (target,))
+    return Probe("open_files", (AsNodes(target),))
 
 
 def connections(target: Any) -> Expr:
     """Return how many TCP connections a node holds open, in either direction."""
-    return Probe("connections", (target,))
+    return Probe("connections", (AsNodes(target),))
 
 
 def failed_over(target: Any) -> Expr:
     """Return whether a new leader has served since the last fault began."""
-    return Probe("failed_over", (target,))
+    return Probe("failed_over", (AsNodes(target),))
 
 
 def majority_serves(target: Any, bound: Any) -> Expr:
     """Return whether no absence of a minority has stopped all changes for a number of seconds."""
-    return Probe("majority_serves", (target, bound))
+    return Probe("majority_serves", (AsNodes(target), bound))
 
 
 def aimed_writes() -> Expr:
@@ -592,18 +603,17 @@ def write_acknowledged(name: Any) -> Expr:
 
 def children(target: Any) -> Expr:
     """Return how many processes of a node `crash child` could kill now."""
-    return Probe("children", (target,))
+    return Probe("children", (AsNodes(target),))
 
 
 def url(target: Any, port: Any = None) -> Expr:
-    """Return `http://ip:port` of a node or a mock."""
-    return Call("url", _url, (target,) if port is None else (with_port(target, port), port))
+    """Return `scheme://host:port` of a node or a mock."""
+    return _address("url", url_of, target, port)
 
 
 def endpoint(target: Any, port: Any = None) -> Expr:
-    """Return `ip:port` of a node."""
-    given = (with_port(target, port), port)
-    return Call("endpoint", lambda t, p: _per_node(lambda n: endpoint_of(n, p), t), given)
+    """Return `host:port` of a node or a mock."""
+    return _address("endpoint", endpoint_of, target, port)
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -21,8 +21,7 @@ class EachArgument(Expr):
     def value(self, scope: Scope) -> list[str]:
         found = value_of(self.items, scope)
         if isinstance(found, NodeSet):
-            # Nodes are one value wherever they are inserted, which the compiler warns about.
-            return [as_text(found)]
+            return list(found.names)
         if not isinstance(found, list | tuple):
             raise CannotRun(
                 f"`{self.describe()}` needs a list, but its value is {show(found)}",

@@ -19,6 +19,7 @@ from planc_runtime.plan.expr import (
     operand,
     value_of,
 )
+from planc_runtime.plan.nodeset import flat
 from planc_runtime.plan.scope import (
     BodyUndecodable,
     Incomparable,
@@ -273,8 +274,8 @@ class Items(Expr):
 
     members: tuple[Any, ...]
 
-    def value(self, scope: Scope) -> list[Any]:
-        return [deep_value(item, scope) for item in self.members]
+    def value(self, scope: Scope) -> Any:
+        return flat([deep_value(item, scope) for item in self.members])
 
     def cell_texts(self, scope: Scope) -> Any:
         return cell_texts_of(self.members, scope)

@@ -266,10 +266,10 @@ def replay(t: Expr, seconds: Any = None) -> Action:
 
 
 def silence(t: Expr, seconds: Any = None) -> Action:
-    """Drop everything that nodes send. They still receive."""
+    """Make nodes send nothing, through the service's hook."""
     return _on_nodes("silence", t, seconds)
 
 
 def corrupt_messages(t: Expr, seconds: Any = None) -> Action:
-    """Make nodes send corrupt messages, through the service's hook or on their links."""
+    """Make nodes send corrupt messages, through the service's hook."""
     return _on_nodes("corrupt_messages", t, seconds)

@@ -4,27 +4,95 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
+from numbers import Number
 from typing import Any
 
 from planc_runtime.plan.ambiguous_names import AMBIGUOUS_NAMES
-from planc_runtime.plan.expr import Expr, describe, only_expressions, value_of
-from planc_runtime.plan.nodeset import NodeSet, NodeView
-from planc_runtime.plan.scope import Missing, NotObserved, Scope
+from planc_runtime.plan.expr import Binding, Expr, describe, only_expressions, operand, value_of
+from planc_runtime.plan.nodeset import NodeSet, NodeView, union
+from planc_runtime.plan.scope import Missing, NotNodes, NotObserved, Scope
+from planc_runtime.plan.value_formatting import show
 from planc_vocabulary.cluster_tag import ClusterTag
+from planc_vocabulary.limits import share_of
+from planc_vocabulary.phrases import shorten
 from planc_vocabulary.port_selection import declares
 
 
 def nodes_in(thing: Any, scope: Scope) -> NodeSet:
-    """Evaluate a target to a node set. Raises Missing if the value is not a node."""
-    found = value_of(thing, scope)
-    match found:
+    """Evaluate a target to a node set. Raises NotNodes if its value is none and names none."""
+    return as_nodes(value_of(thing, scope), thing, scope)
+
+
+def as_nodes(value: Any, source: Any, scope: Scope) -> NodeSet:
+    """Return the nodes that a value is or names. `source` is the expression that gave it."""
+    match value:
         case NodeSet():
-            return found
+            return value
         case list() | tuple():
-            return NodeSet(tuple(node for item in found for node in nodes_in(item, scope)))
-        case _ if hasattr(found, "placement"):
-            return NodeSet((found,), single=True)
-    raise Missing(f"{describe(thing)} is not a node")
+            return union(as_nodes(item, source, scope) for item in value)
+        case str():
+            return _named(value, source, scope)
+        case _ if hasattr(value, "placement"):
+            return NodeSet((value,), single=True)
+    raise NotNodes(
+        f"`{describe(source)}` gave {show(value)}, which is not a node",
+        help="use nodes, or a string with the name of one",
+    )
+
+
+def _named(name: str, source: Any, scope: Scope) -> NodeSet:
+    everyone = scope.system().nodes()
+    cluster, _, bare = name.rpartition(".")
+    found = NodeSet(tuple(e for e in everyone if cluster in ("", e.cluster))).called(bare)
+    if len(found) == 1:
+        return NodeSet(found, single=True)
+    names = shorten(", ".join(each.display_name for each in found or everyone), 200)
+    raise NotNodes(
+        f"`{describe(source)}` gave {show(name)}, which names "
+        f"{'several nodes' if found else 'no node'}",
+        help=f"the nodes are {names}; to choose by another field, write "
+        "`[n for n in CLUSTER if n.ip == VALUE]`",
+    )
+
+
+def is_mock(value: Any) -> bool:
+    return getattr(value, "is_mock", False) is True
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class AsNodes(Expr):
+    """The argument of a function that observes nodes. It reads as that argument does."""
+
+    target: Any
+    accepts_mock: bool = False
+
+    def value(self, scope: Scope) -> Any:
+        found = value_of(self.target, scope)
+        if self.accepts_mock and is_mock(found):
+            return found
+        return as_nodes(found, self.target, scope)
+
+    def describe(self) -> str:
+        return describe(self.target)
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(self.target)
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class NamedNode(Expr):
+    """`node(job.worker)`."""
+
+    name: Any
+
+    def value(self, scope: Scope) -> NodeSet:
+        return nodes_in(self.name, scope)
+
+    def describe(self) -> str:
+        return f"node({describe(self.name)})"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(self.name)
 
 
 def sample_nodes(population: Sequence[NodeView], count: int, scope: Scope) -> tuple[NodeView, ...]:
@@ -44,10 +112,10 @@ class OneNode(Expr):
     name: str
 
     def value(self, scope: Scope) -> NodeSet:
-        found = [node for node in nodes_in(self.cluster, scope) if node.name == self.name]
+        found = nodes_in(self.cluster, scope).called(self.name)
         if not found:
             raise Missing(f"{describe(self.cluster)} has no node {self.name}")
-        return NodeSet(tuple(found), single=True)
+        return NodeSet(found, single=True)
 
     def describe(self) -> str:
         if self.name not in AMBIGUOUS_NAMES.get():
@@ -60,15 +128,13 @@ class OneNode(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class InRole(Expr):
-    """`leaders(C)`, `followers(C)`: the running nodes that were last seen in a role."""
+    """`leaders(C)`, `followers(C)`: the running nodes of C that were last seen in a role."""
 
     cluster: Expr
     role: str
 
     def value(self, scope: Scope) -> NodeSet:
-        clusters = dict.fromkeys(node.cluster for node in nodes_in(self.cluster, scope))
-        found = [n for name in clusters for n in scope.system().with_role(name, self.role)]
-        return NodeSet(tuple(found))
+        return scope.system().with_role(nodes_in(self.cluster, scope), self.role)
 
     def describe(self) -> str:
         return f"{self.role}s({describe(self.cluster)})"
@@ -173,22 +239,43 @@ class ChangedNodes(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class AnyOf(Expr):
-    """`any 2 of T`: a random subset that prefers running nodes."""
+    """`any 2 of T`, `any 30% of T`: a random subset that prefers running nodes."""
 
     count: Any
     target: Expr
+    is_share: bool | None = None
+    """None leaves it to the value, since a parameter has no type: 100% is 1.0, and one is 1."""
 
     def value(self, scope: Scope) -> NodeSet:
         population = nodes_in(self.target, scope).nodes
         running = [node for node in population if node.running]
-        requested_count = int(value_of(self.count, scope))
-        chosen = sample_nodes(
-            running if len(running) >= requested_count else population, requested_count, scope
+        count, is_share = self.size(population, scope)
+        chosen = sample_nodes(running if len(running) >= count else population, count, scope)
+        return NodeSet(chosen, single=count == len(chosen) == 1 and not is_share)
+
+    def size(self, population: Iterable[NodeView], scope: Scope) -> tuple[int, bool]:
+        """Return how many nodes it asks for, and whether that is a share of them."""
+        count: Any = value_of(self.count, scope)
+        if isinstance(count, Number) and not isinstance(count, bool):
+            amount = float(count)  # type: ignore[arg-type]
+            may_be_share = self.is_share or (self.is_share is None and type(count) is not int)
+            if may_be_share and 0 < amount <= 1:
+                members = sum(not node.spare or node.running for node in population)
+                return share_of(amount, members), True
+            if amount >= 0 and amount % 1 == 0:
+                return int(amount), False
+        raise NotNodes(
+            f"`{self.describe()}` asks for {show(count)} nodes",
+            help="write a whole number, or a percentage up to 100%",
         )
-        return NodeSet(chosen, single=requested_count == 1 and len(chosen) == 1)
+
+    def binding(self) -> Binding:
+        return Binding.SIGN
 
     def describe(self) -> str:
-        return f"any {describe(self.count)} of {describe(self.target)}"
+        is_percent = not isinstance(self.count, Expr | int) and self.is_share is not False
+        count = f"{float(self.count) * 100:g}%" if is_percent else operand(self.count, Binding.ATOM)
+        return f"any {count} of {operand(self.target, Binding.SIGN)}"
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(self.count, self.target)
@@ -196,21 +283,45 @@ class AnyOf(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class NodeGroup(Expr):
-    """`each of T` (one after the other, with `every`), `all of T`, `n1, n2`."""
+    """`each of T` (one after the other, with `every`), `all of T`, `n1, n2`, `a + b`."""
 
     targets: tuple[Expr, ...]
     how: str
 
     def value(self, scope: Scope) -> NodeSet:
-        found = [node for target in self.targets for node in nodes_in(target, scope)]
-        return NodeSet(tuple(dict.fromkeys(found)), how=self.how)
+        return NodeSet(union(nodes_in(each, scope) for each in self.targets).nodes, how=self.how)
+
+    def binding(self) -> Binding:
+        return Binding.SUM if self.how == "sum" else Binding.ATOM
 
     def describe(self) -> str:
+        if self.how == "sum":
+            return " + ".join(operand(each, Binding.SUM) for each in self.targets)
         inner = ", ".join(map(describe, self.targets))
         return inner if self.how == "group" else f"{self.how} of {inner}"
 
     def parts(self) -> Iterable[Expr]:
-        return self.targets
+        return only_expressions(*self.targets)
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Remainder(Expr):
+    """`store - victims`."""
+
+    target: Any
+    removed: Any
+
+    def value(self, scope: Scope) -> NodeSet:
+        return nodes_in(self.target, scope) - nodes_in(self.removed, scope)
+
+    def binding(self) -> Binding:
+        return Binding.SUM
+
+    def describe(self) -> str:
+        return f"{operand(self.target, Binding.SUM)} - {operand(self.removed, Binding.ATOM)}"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(self.target, self.removed)
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -250,10 +361,9 @@ class WithPort(Expr):
 
     def value(self, scope: Scope) -> Any:
         found, port = value_of(self.target, scope), value_of(self.port, scope)
-        if isinstance(found, list | tuple):
-            found = nodes_in(found, scope)
-        if not isinstance(found, NodeSet):
+        if is_mock(found):
             return found
+        found = as_nodes(found, self.target, scope)
         nodes_with_port = tuple(node for node in found if declares(node.placement.ports, str(port)))
         return replace(found, nodes=nodes_with_port) if nodes_with_port else found
 
@@ -269,13 +379,18 @@ def with_port(target: Any, port: Any) -> Any:
     if port is None:
         return target
     if isinstance(target, AnyOf):
-        return AnyOf(target.count, with_port(target.target, port))
+        return replace(target, target=with_port(target.target, port))
     return WithPort(target, port)
 
 
 def node(cluster: Expr, name: str) -> Expr:
     """Select one node of a cluster by name."""
     return OneNode(cluster, name)
+
+
+def node_named(name: Any) -> Expr:
+    """Select the node that has a name, such as "w1" or "workers.w1"."""
+    return NamedNode(name)
 
 
 def leader(cluster: Expr) -> Expr:
@@ -323,9 +438,9 @@ def spares(cluster: Expr) -> Expr:
     return FilteredNodes(cluster, "spares")
 
 
-def any_of(count: Any, target: Expr) -> Expr:
-    """Select random nodes of a target."""
-    return AnyOf(count, target)
+def any_of(count: Any, target: Expr, share: bool | None = None) -> Expr:
+    """Select a number or a share of the nodes of a target, at random."""
+    return AnyOf(count, target, share)
 
 
 def each(target: Expr) -> Expr:
@@ -351,6 +466,16 @@ def clients() -> Expr:
 def others() -> Expr:
     """Select the remaining nodes of the statement's clusters, and of those that they depend on."""
     return Others()
+
+
+def joined(first: Any, second: Any) -> Expr:
+    """Select the nodes that are in either of two targets."""
+    return NodeGroup((first, second), "sum")
+
+
+def leaving_out(removed: Any, target: Any) -> Expr:
+    """Select the nodes of a target that are not among some others."""
+    return Remainder(target, removed)
 
 
 def group(*targets: Expr) -> Expr:

@@ -8,7 +8,8 @@ from typing import Any, Protocol
 
 from planc_runtime.interfaces.node import NodeFiles, NodeLog, Placement
 from planc_runtime.interfaces.sql_row import Row
-from planc_runtime.plan.scope import Missing, NoColumn, NodeDown
+from planc_runtime.plan.scope import Missing, NoColumn, NodeDown, NotNodes
+from planc_vocabulary.port_selection import ADDRESS_FIELDS
 
 
 class NodeView(Protocol):
@@ -21,6 +22,10 @@ class NodeView(Protocol):
     @property
     def display_name(self) -> str:
         """Its name in messages and results, which is unique in the scenario."""
+
+    @property
+    def label(self) -> str | None:
+        """The name after `as`, which its replicas share."""
 
     @property
     def zone(self) -> str | None: ...
@@ -49,6 +54,9 @@ class NodeView(Protocol):
     @property
     def tls(self) -> tuple[str, ...]:
         """The names of the ports that use TLS."""
+
+    def scheme(self, port: str | None) -> str:
+        """Return the scheme of the URL of a port. None selects the node's default port."""
 
     @property
     def status(self) -> Any:
@@ -87,7 +95,7 @@ class TestedName(str):
 
 @dataclass(frozen=True, slots=True)
 class NodeSet:
-    """A set of nodes in cluster order."""
+    """A node, a cluster or any list of them. Each node is in it once, where it was first named."""
 
     nodes: tuple[NodeView, ...] = ()
     single: bool = False
@@ -105,9 +113,36 @@ class NodeSet:
     def __len__(self) -> int:
         return len(self.nodes)
 
+    def __getitem__(self, index: int | slice) -> NodeSet:
+        return NodeSet(self.nodes[index]) if isinstance(index, slice) else self.at(index)
+
+    def __add__(self, other: Any) -> NodeSet:
+        return union((self, _operand(other)))
+
+    def __radd__(self, other: Any) -> NodeSet:
+        return _operand(other) + self
+
+    def __sub__(self, other: Any) -> NodeSet:
+        removed = _operand(other).nodes
+        return NodeSet(tuple(node for node in self.nodes if node not in removed))
+
+    def __rsub__(self, other: Any) -> NodeSet:
+        return _operand(other) - self
+
+    @property
+    def is_one_node(self) -> bool:
+        """True for a node, or a cluster that has only one. Other sets vary in size, so what is
+        observed of them is a list even while they have one node.
+        """
+        return self.single or (self.how == "cluster" and len(self.nodes) == 1)
+
     @property
     def names(self) -> tuple[str, ...]:
         return tuple(node.name for node in self.nodes)
+
+    @property
+    def clusters(self) -> Iterable[str]:
+        return {node.cluster: None for node in self.nodes}
 
     @property
     def display_names(self) -> tuple[str, ...]:
@@ -117,17 +152,24 @@ class NodeSet:
         """Return a field of the single node, or of each node. Stopped nodes have no status."""
         if self.single:
             return self._only().field(name)
-        named = [node for node in self.nodes if node.name == name]
-        if named:
-            return NodeSet((named[0],), single=True)
+        if named := self.called(name):
+            return NodeSet(named[:1], single=True)
+        if self.is_one_node and name in ADDRESS_FIELDS:
+            return self._only().field(name)
         readable = [node for node in self.nodes if node.running or name != "status"]
         down = tuple(self._down()) if len(readable) < len(self.nodes) else ()
-        if not readable:
+        if self.nodes and not readable:
             raise NodeDown(f"no node is running whose {name} could be read", nodes=down)
         try:
             return Each((node.field(name) for node in readable), down)
         except NodeDown as starting:
             raise NodeDown(starting.message, nodes=(*starting.nodes, *down)) from None
+
+    def called(self, name: str) -> tuple[NodeView, ...]:
+        """Return the nodes with a name. The only node of `as w` is both `w` and `w1`."""
+        return tuple(node for node in self.nodes if node.name == name) or tuple(
+            node for node in self.nodes if f"{node.name}1" == name and node.label == node.name
+        )
 
     def _down(self) -> Iterator[str]:
         for node in (each for each in self.nodes if not each.running):
@@ -155,6 +197,36 @@ class NodeSet:
         return self.nodes[0]
 
 
+def union(sets: Iterable[Iterable[NodeView]]) -> NodeSet:
+    return NodeSet(tuple(dict.fromkeys(node for nodes in sets for node in nodes)))
+
+
+def flat(value: Any) -> Any:
+    """Return a list of nodes, however it is nested, as one set. Other values stay as they are."""
+    is_list = type(value) in (list, tuple) and value
+    return (_as_nodes(value) or value) if is_list else value
+
+
+def _as_nodes(value: Any) -> NodeSet | None:
+    if isinstance(value, NodeSet):
+        return value
+    if not isinstance(value, list | tuple):
+        return NodeSet((value,), single=True) if hasattr(value, "placement") else None
+    parts = []
+    for item in value:
+        if (nodes := _as_nodes(item)) is None:
+            return None
+        parts.append(nodes)
+    return union(parts)
+
+
+def _operand(value: Any) -> NodeSet:
+    if (nodes := _as_nodes(value)) is None:
+        message = f"`+` and `-` combine nodes only with nodes, but not with {value!r:.100}"
+        raise NotNodes(message, help="`node(NAME)` is the node that has a name")
+    return nodes
+
+
 def field_of(value: Any, key: Any) -> Any:
     """Return `value.key` or `value[key]`. Raises Missing if it does not exist."""
     if type(value) is dict and key in value:
@@ -164,12 +236,10 @@ def field_of(value: Any, key: Any) -> Any:
             return value.at(key) if isinstance(key, int) else value.field(str(key))
         case Each() if isinstance(key, str):
             return Each((field_of(item, key) for item in value), value.left_out)
-        case [NodeSet(), *_] if isinstance(key, str) and all(type(e) is NodeSet for e in value):
-            return NodeSet(tuple(node for nodes in value for node in nodes)).field(key)
         case [] if isinstance(key, TestedName) and not isinstance(value, Records):
             raise Missing(f"an empty list has no {key!r}")
         case list() | tuple() if isinstance(key, str):
-            return [field_of(item, key) for item in value]
+            return flat([field_of(item, key) for item in value])
         case Mapping():
             return _of_mapping(value, key)
         case list() | tuple() | str() if isinstance(key, int):

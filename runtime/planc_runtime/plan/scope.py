@@ -75,6 +75,10 @@ class WrongItems(Missing):
         return f"the plan has a mistake: {self.message}"
 
 
+class NotNodes(WrongItems):
+    """A value stands where nodes belong, but it is no node and names none."""
+
+
 class Incomparable(Missing):
     """A comparison or condition is neither true nor false. `or none` does not hide this."""
 
@@ -98,11 +102,14 @@ class SystemView(Protocol):
     def dependencies(self, cluster: str) -> NodeSet:
         """Return the nodes of the clusters that a cluster `depends on`."""
 
-    def with_role(self, cluster: str, role: str) -> NodeSet:
-        """Return the running nodes that were last seen in a role."""
+    def nodes(self) -> NodeSet:
+        """Return the nodes of all clusters."""
 
-    def most_seen(self, cluster: str, role: str, by: str, since: float) -> tuple[Any, NodeSet]:
-        """Return the value of a status field for which the most distinct nodes had the role."""
+    def with_role(self, among: NodeSet, role: str) -> NodeSet:
+        """Return those of some nodes that run, and were last seen in a role."""
+
+    def most_seen(self, among: NodeSet, role: str, by: str, since: float) -> tuple[Any, NodeSet]:
+        """Return the value of a status field for which the most of some nodes had the role."""
 
     def mock(self, name: str) -> Any: ...
 

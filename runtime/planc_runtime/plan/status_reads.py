@@ -18,7 +18,7 @@ from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.entities import Cluster
 from planc_runtime.plan.expectations import RunExpectation
 from planc_runtime.plan.expr import Expr, Field, NamedValue, Var
-from planc_runtime.plan.node_targets import ChangedNodes, InRole, OneNode
+from planc_runtime.plan.node_targets import ChangedNodes, InRole, NamedNode, OneNode
 from planc_runtime.plan.nodeset import NodeSet, NodeView
 from planc_runtime.plan.requests import Python
 from planc_runtime.plan.scope import Missing, Scope
@@ -57,7 +57,7 @@ def named_nodes(thing: Any, scope: Scope) -> Iterator[NodeView]:
     match thing:
         case NodeSet():
             yield from thing
-        case OneNode() | Cluster() | Var():
+        case OneNode() | NamedNode() | Cluster() | Var():
             with contextlib.suppress(Missing):
                 yield from named_nodes(thing.value(scope), scope)
         case NamedValue():

@@ -16,6 +16,7 @@ from planc_runtime.interfaces.node import Placement
 from planc_runtime.plan.expr import evaluate
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing, Scope
+from planc_vocabulary.port_selection import url_scheme
 
 
 @dataclass(frozen=True)
@@ -41,6 +42,9 @@ class FakeNode:
     def host(self) -> str:
         return self.placement.address
 
+    def scheme(self, port: str | None) -> str:
+        return url_scheme("http", 80, uses_tls=bool(self.tls))
+
     @property
     def status(self) -> Any:
         return self.field("status")
@@ -63,11 +67,11 @@ class FakeView:
     def dependencies(self, cluster: str) -> NodeSet:
         return NodeSet()
 
-    def with_role(self, cluster: str, role: str) -> NodeSet:
-        return NodeSet(tuple(n for n in self.nodes if n.running and n.role == role))
+    def with_role(self, among: NodeSet, role: str) -> NodeSet:
+        return NodeSet(tuple(n for n in among if n.running and n.role == role))
 
-    def most_seen(self, cluster: str, role: str, by: str, since: float) -> tuple[Any, NodeSet]:
-        return 4, NodeSet(self.nodes[:2])
+    def most_seen(self, among: NodeSet, role: str, by: str, since: float) -> tuple[Any, NodeSet]:
+        return 4, among[:2]
 
     def mock(self, name: str) -> Any:
         raise Missing("no mock")

@@ -40,7 +40,7 @@ _SAMPLE_SIZE = 64
 quickly. The runtime checks the limits of the others."""
 _MIN_REPEAT_INTERVAL = 0.001
 """The runtime pauses at least this long between two rounds of `repeat every`."""
-_HOOKS_ONLY = {kind for kind in kinds_of("byzantine") if not FAULTS[kind].fallback}
+_HOOKS_ONLY = kinds_of("byzantine")
 """The byzantine faults that no link fault can emulate."""
 
 Row = TypeVar("Row")

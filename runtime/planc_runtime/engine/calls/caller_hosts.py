@@ -40,7 +40,7 @@ class CallerHosts:
             value = NodeSet()  # A leader may still be elected.
         if isinstance(value, str) and HOST_NAME.fullmatch(value):
             return f"caller-{value}"
-        if not isinstance(value, NodeSet):
+        if not isinstance(value, NodeSet | list):
             raise CannotRun(message, help=HOST_HELP)
         try:
             nodes = await wait_for_nodes(origin, self.topology, self.context)

@@ -18,7 +18,7 @@ from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.expr import NamedValue, cell_texts_of, describe, evaluate, value_of
 from planc_runtime.plan.node_targets import nodes_in, with_port
 from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.scope import Missing, WrongItems
 from planc_runtime.plan.written_cells import with_texts
 from planc_vocabulary.port_selection import having_port
 
@@ -118,6 +118,8 @@ class Fanout:
             try:
                 rng = self.context.line_rng("on", len(self.context.history))
                 found = nodes_in(target, self.context.scope(rng))
+            except WrongItems:
+                raise
             except Missing as no_target:
                 if late:
                     raise StepFailed(f"the step has no target: {no_target.message}") from None

@@ -13,7 +13,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, resolve_nodes
 from planc_runtime.plan.call_conditions import CallCondition
-from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.scope import Missing, WrongItems
 
 if TYPE_CHECKING:
     from planc_runtime.engine.calls.wait_failover import WaitFailover
@@ -47,6 +47,8 @@ async def wait_for_nodes(target: Any, topology: Topology, context: EvalContext) 
         try:
             rng = context.line_rng("on", len(context.history))
             return resolve_nodes(target, context, topology, rng)
+        except WrongItems:
+            raise
         except Missing as no_target:
             if clock() >= deadline:
                 raise StepFailed(f"the step has no target: {no_target.message}") from None

@@ -35,14 +35,17 @@ class HypotheticalView:
     def dependencies(self, cluster: str) -> NodeSet:
         return self._view.dependencies(cluster)
 
-    def with_role(self, cluster: str, role: str) -> NodeSet:
-        seen = self._view.with_role(cluster, role)
-        return self._with_others(seen, self._view.uncertain_nodes(cluster, role), cluster, role)
+    def nodes(self) -> NodeSet:
+        return self._view.nodes()
 
-    def most_seen(self, cluster: str, role: str, by: str, since: float) -> tuple[Any, NodeSet]:
-        value, seen = self._view.most_seen(cluster, role, by, since)
-        uncertain_nodes = self._view.uncertain_nodes(cluster, role, by)
-        return value, self._with_others(seen, uncertain_nodes, cluster, role)
+    def with_role(self, among: NodeSet, role: str) -> NodeSet:
+        seen = self._view.with_role(among, role)
+        return self._with_others(seen, self._view.uncertain_nodes(among, role), among, role)
+
+    def most_seen(self, among: NodeSet, role: str, by: str, since: float) -> tuple[Any, NodeSet]:
+        value, seen = self._view.most_seen(among, role, by, since)
+        uncertain_nodes = self._view.uncertain_nodes(among, role, by)
+        return value, self._with_others(seen, uncertain_nodes, among, role)
 
     def unique_key(self, name: str) -> str:
         return self._view.unique_key(name)
@@ -60,9 +63,10 @@ class HypotheticalView:
         return await self._view.read(what, arguments)
 
     def _with_others(
-        self, seen: NodeSet, uncertain_nodes: dict[ClusterNode, str], cluster: str, role: str
+        self, seen: NodeSet, uncertain_nodes: dict[ClusterNode, str], among: NodeSet, role: str
     ) -> NodeSet:
-        self.asked[cluster, role] = None
+        for cluster in among.clusters:
+            self.asked[cluster, role] = None
         others = {node: why for node, why in uncertain_nodes.items() if node not in seen.nodes}
         self.unknowns.update(others)
         self.max_others = max(self.max_others, len(others))

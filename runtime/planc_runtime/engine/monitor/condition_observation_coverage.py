@@ -12,7 +12,7 @@ from planc_runtime.plan.builtin_functions import CountBy
 from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.entities import Cluster
 from planc_runtime.plan.expr import Binary, Expr, Field, NamedValue, subexpressions, value_of
-from planc_runtime.plan.node_targets import InRole, OneNode, nodes_in
+from planc_runtime.plan.node_targets import InRole, NamedNode, OneNode, nodes_in
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing, Scope
 
@@ -78,7 +78,7 @@ def _reads_state(expr: Expr) -> bool:
 def _named_nodes(expression: Any, scope: Scope) -> Iterator[Any]:
     """Yield the nodes that a condition names, individually or as a cluster."""
     match expression:
-        case OneNode() | Cluster():
+        case OneNode() | NamedNode() | Cluster():
             try:
                 yield from nodes_in(expression, scope)
             except Missing:

@@ -29,7 +29,7 @@ from planc_runtime.plan.expr import (
     subexpressions,
     value_of,
 )
-from planc_runtime.plan.node_targets import FilteredNodes, InRole, Leader, OneNode
+from planc_runtime.plan.node_targets import AsNodes, FilteredNodes, InRole, Leader, OneNode
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.scope import (
     Incomparable,
@@ -97,7 +97,7 @@ class Sample:
 
 _PLAIN = (
     FilteredNodes, Binary, Both, Call, Cluster, CountBy, Either, Field, InRole, NamedValue,
-    Negate, OneNode, StatusOf, Leader,
+    Negate, OneNode, StatusOf, Leader, AsNodes,
 )  # fmt: skip
 
 

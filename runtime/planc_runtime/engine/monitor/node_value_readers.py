@@ -21,8 +21,8 @@ from planc_runtime.errors import NotSupported
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import CountsConnections, CrashesChildren
 from planc_runtime.plan.expr import Qualified, Refuted
-from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.plan.scope import Missing, NodeDown
+from planc_runtime.plan.nodeset import Each, NodeSet, NodeView
+from planc_runtime.plan.scope import Missing, NodeDown, NotNodes
 
 if TYPE_CHECKING:
     from planc_runtime.engine.monitor.failovers import Failovers
@@ -39,7 +39,9 @@ class ValueReaders:
     oplog: OperationLog
     extender: WaitExtender
     _failovers: Failovers | None = None
-    _majorities: dict[tuple[str, float], MajorityService] = field(default_factory=dict)
+    _majorities: dict[tuple[tuple[NodeView, ...], float], MajorityService] = field(
+        default_factory=dict
+    )
 
     def by_name(self) -> dict[str, Reader]:
         return {
@@ -47,47 +49,47 @@ class ValueReaders:
             "ready": self._ready,
             "failed_over": self._failed_over,
             "majority_serves": self._majority_serves,
-            "memory": partial(_of_each, "memory", partial(self._resource, "memory")),
-            "open_files": partial(_of_each, "open_files", partial(self._resource, "files")),
-            "connections": partial(_of_each, "connections", self._connections),
-            "children": partial(_of_each, "children", self._children),
-            "metric": partial(_of_each, "metric", self._metric),
+            "memory": partial(_of_each, partial(self._resource, "memory")),
+            "open_files": partial(_of_each, partial(self._resource, "files")),
+            "connections": partial(_of_each, self._connections),
+            "children": partial(_of_each, self._children),
+            "metric": partial(_of_each, self._metric),
         }
 
     async def _python(self, reference: Any, *arguments: Any) -> Any:
         return await self.user_code.call(str(reference), list(arguments))
 
-    async def _ready(self, target: Any) -> bool:
+    async def _ready(self, target: NodeSet) -> bool:
         """Return whether all nodes are ready. Spare nodes count once they have been started."""
-        nodes = [self.topology.node_on(node.placement.name) for node in _node_set("ready", target)]
+        nodes = [self.topology.node_on(node.placement.name) for node in target]
         nodes = [node for node in nodes if node.starts]
         for node in nodes:
             if not await self.readiness.is_ready(node):
                 return False
         return bool(nodes)
 
-    async def _failed_over(self, target: Any) -> bool:
+    async def _failed_over(self, target: NodeSet) -> bool:
         from planc_runtime.engine.monitor.failovers import Failovers
 
-        named = _node_set("failed_over", target)
-        nodes = [self.topology.node_on(node.placement.name) for node in named]
+        nodes = [self.topology.node_on(node.placement.name) for node in target]
         if self._failovers is None:
             self._failovers = Failovers(self.faults, self.oplog, self.extender.summary)
         return self._failovers.has_failed_over(nodes)
 
-    async def _majority_serves(self, target: Any, bound: float) -> Qualified | Refuted:
+    async def _majority_serves(self, target: NodeSet, bound: float) -> Qualified | Refuted:
         from planc_runtime.engine.monitor.majority_service import MajorityService
 
-        clusters = {node.cluster for node in _node_set("majority_serves", target)}
+        clusters = list(target.clusters)
         if len(clusters) != 1:
-            raise Missing("majority_serves needs the name of one cluster")
+            raise NotNodes("`majority_serves` needs nodes of one cluster", help="name one cluster")
         [cluster] = clusters
-        if (cluster, bound) not in self._majorities:
-            nodes, needed = self.topology.nodes_of(cluster), self.topology.dependencies_of(cluster)
-            self._majorities[cluster, bound] = MajorityService(
+        if (target.nodes, bound) not in self._majorities:
+            nodes = [self.topology.node_on(node.placement.name) for node in target]
+            needed = self.topology.dependencies_of(cluster)
+            self._majorities[target.nodes, bound] = MajorityService(
                 nodes, needed, bound, self.faults, self.oplog, self.extender
             )
-        return self._majorities[cluster, bound].read()
+        return self._majorities[target.nodes, bound].read()
 
     async def _resource(self, name: str, node: ClusterNode) -> Any:
         return (await resource_usage(node, self.topology.world))[name]
@@ -118,19 +120,13 @@ class ValueReaders:
         return found
 
 
-async def _of_each(quantity: str, read: Reader, target: Any, *arguments: Any) -> Any:
+async def _of_each(read: Reader, target: NodeSet, *arguments: Any) -> Any:
     values = []
-    for node in _node_set(quantity, target):
+    for node in target:
         try:
             values.append(await read(node, *arguments))
         except Missing as missing:
             if node.running:
                 raise
             raise NodeDown(missing.message, nodes=(node.display_name,)) from None
-    return values[0] if len(values) == 1 else Each(values)
-
-
-def _node_set(quantity: str, target: Any) -> NodeSet:
-    if not isinstance(target, NodeSet):
-        raise Missing(f"{quantity} can only be read from nodes")
-    return target
+    return values[0] if target.is_one_node else Each(values)

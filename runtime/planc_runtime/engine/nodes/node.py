@@ -40,12 +40,13 @@ from planc_runtime.interfaces.node import (
     NodeState,
     Placement,
 )
-from planc_runtime.plan.builtin_functions import host_and_port, uses_tls
+from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port, url_of, uses_tls
 from planc_runtime.plan.entities import Cluster, Service
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.requests import Http
 from planc_runtime.plan.scope import Missing, NodeDown, Scope, StatusUnavailable
 from planc_vocabulary.cluster_tag import ClusterTag
+from planc_vocabulary.port_selection import port_number, url_scheme
 
 if TYPE_CHECKING:
     from planc_runtime.interfaces.setups import Reuse
@@ -260,6 +261,13 @@ class ClusterNode:
     def tls(self) -> tuple[str, ...]:
         return self.service.tls
 
+    def scheme(self, port: str | None) -> str:
+        # A backend may have given the port another number than the declared one.
+        declared = self.service.ports
+        number = port_number(declared, port) or 0
+        name = next((name for name in declared if declared[name] == number), "")
+        return url_scheme(name, number, uses_tls=uses_tls(self, port))
+
     @property
     def running(self) -> bool:
         return self.node.state is _RUNNING
@@ -284,11 +292,18 @@ class ClusterNode:
         return self._status
 
     def field(self, name: str) -> Any:
-        if name == "role" and self.role is None:
-            self._raise_if_unresponsive("role")
-        if name == "restarts":
-            pod = self.node if self.external and isinstance(self.node, PodNode) else None
-            return self.restarts.total + (pod.sidecar_restarts if pod else 0)
+        match name:
+            case "role" if self.role is None:
+                self._raise_if_unresponsive("role")
+            case "restarts":
+                pod = self.node if self.external and isinstance(self.node, PodNode) else None
+                return self.restarts.total + (pod.sidecar_restarts if pod else 0)
+            case "port":
+                return host_and_port(self, None)[1]
+            case "endpoint":
+                return endpoint_of(self, None)
+            case "url":
+                return url_of(self, None)
         return field_of_node(self, name)
 
     def _raise_if_unresponsive(self, field_name: str) -> None:

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.interfaces.node import Launch, NodeState, Placement
-from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.scope import Missing, NotNodes
 
 
 def field_of_node(node: Any, name: str) -> Any:
@@ -15,17 +15,15 @@ def field_of_node(node: Any, name: str) -> Any:
     match name:
         case "name" | "zone" | "index" | "running" | "role" | "status" | "cluster" | "spare":
             return getattr(node, name)
-        case "version":
-            return node.version
-        case "exit":
-            return node.exit
+        case "version" | "exit" | "host":
+            return getattr(node, name)
         case "killed":
             return bool(node.forced_stop)
         case "ip" | "address":
             return node.placement.address
         case "ip6":
             return node.address6()
-        case "port" | "ports":
+        case "ports":
             return dict(node.placement.ports)
         case "data":
             return str(node.placement.data)
@@ -35,7 +33,10 @@ def field_of_node(node: Any, name: str) -> Any:
             return str(node.placement.log)
         case "state":
             return node.state.value
-    raise Missing(f"a node has no {name!r}")
+    raise NotNodes(
+        f"a node has no field {name!r}",
+        help="a fact that planc asks the node for is also a function, as in `memory(NODE)`",
+    )
 
 
 @dataclass(frozen=True, slots=True)

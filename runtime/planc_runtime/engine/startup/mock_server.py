@@ -85,8 +85,16 @@ class MockServer:
         self._refused: dict[int, Mapping[str, Any]] = {}
 
     def field(self, name: str) -> Any:
-        """Return a field of the mock: `url`, `requests` or `name`."""
+        """Return a field of the mock: its address, `requests` or `name`."""
         match name:
+            case "host":
+                return self.address
+            case "port":
+                return self.port
+            case "ports":
+                return {"http": self.port}
+            case "endpoint":
+                return f"{self.address}:{self.port}"
             case "url":
                 return f"http://{self.address}:{self.port}"
             case "requests":

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterator, Mapping
-from typing import Any
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
+from typing import Any, cast
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
@@ -50,18 +50,21 @@ class ClusterView:
     def dependencies(self, cluster: str) -> NodeSet:
         return NodeSet(tuple(self._topology.dependencies_of(cluster)))
 
-    def with_role(self, cluster: str, role: str) -> NodeSet:
-        return NodeSet(tuple(n for n in self._topology.nodes_of(cluster) if n.role == role))
+    def nodes(self) -> NodeSet:
+        return NodeSet(tuple(self._topology.nodes()))
+
+    def with_role(self, among: NodeSet, role: str) -> NodeSet:
+        return NodeSet(tuple(node for node in among if node.role == role))
 
     def uncertain_nodes(
-        self, cluster: str, role: str, by: str | None = None
+        self, among: NodeSet, role: str, by: str | None = None
     ) -> dict[ClusterNode, str]:
         """Return the nodes that may have a role without being seen in it, each with the reason.
 
         With `by`, also return the nodes that have the role but do not report that field.
         """
         observations, reasons = self._observations, {}
-        for node in self._topology.nodes_of(cluster):
+        for node in cast("Iterable[ClusterNode]", among):
             why = observations.unknown_reason(node, role)
             if why is None and by is not None and node.role == role:
                 why = _missing_field(node, by)
@@ -69,10 +72,12 @@ class ClusterView:
                 reasons[node] = f"{node.display_name}: {why}"
         return reasons
 
-    def most_seen(self, cluster: str, role: str, by: str, since: float) -> tuple[Any, NodeSet]:
-        return self._observations.most_seen(
-            self._topology.nodes_of(cluster), cluster, role, by, since
+    def most_seen(self, among: NodeSet, role: str, by: str, since: float) -> tuple[Any, NodeSet]:
+        of_clusters = (
+            self._observations.most_seen(self._topology.nodes_of(name), among, role, by, since)
+            for name in among.clusters
         )
+        return max(of_clusters, key=lambda found: len(found[1]), default=(None, NodeSet()))
 
     def unique_key(self, name: str) -> str:
         return name + self._topology.key_suffix

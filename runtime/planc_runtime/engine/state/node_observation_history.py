@@ -16,7 +16,7 @@ from typing import Any
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.state.notifier import Notifier
-from planc_runtime.plan.nodeset import NodeSet, field_of
+from planc_runtime.plan.nodeset import NodeSet, NodeView, field_of
 from planc_runtime.plan.scope import Missing
 
 STARTING = 5.0
@@ -70,27 +70,33 @@ class RoleHolders:
 
     values: dict[str, Any] = field(default_factory=dict)
     seen: dict[str, dict[ClusterNode, float]] = field(default_factory=dict)
-    _largest: dict[float, tuple[Any, tuple[ClusterNode, ...]]] = field(default_factory=dict)
+    _largest: dict[tuple[float, tuple[NodeView, ...]], tuple[Any, tuple[ClusterNode, ...]]] = field(
+        default_factory=dict
+    )
     """The results of `largest_group` that are still valid."""
+    _latest_since: float = -math.inf
 
     def add(self, value: Any, node: ClusterNode, now: float) -> None:
         # Most values are integers, such as terms or versions.
         key = str(value) if type(value) is int else _encode(value)
         self.values[key] = value
         nodes = self.seen.setdefault(key, {})
-        if self._largest and nodes.get(node, -math.inf) < max(self._largest):
+        if self._largest and nodes.get(node, -math.inf) < self._latest_since:
             self._largest.clear()
         nodes[node] = now
 
-    def largest_group(self, since: float) -> tuple[Any, tuple[ClusterNode, ...]]:
-        if since in self._largest:
-            return self._largest[since]
+    def largest_group(
+        self, since: float, among: tuple[NodeView, ...]
+    ) -> tuple[Any, tuple[ClusterNode, ...]]:
+        if (since, among) in self._largest:
+            return self._largest[since, among]
         best: tuple[Any, tuple[ClusterNode, ...]] = (None, ())
         for key, nodes in self.seen.items():
-            recent = tuple(node for node, last in nodes.items() if last >= since)
+            recent = tuple(node for node, last in nodes.items() if last >= since and node in among)
             if len(recent) > len(best[1]):
                 best = (self.values[key], recent)
-        self._largest[since] = best
+        self._largest[since, among] = best
+        self._latest_since = max(self._latest_since, since)
         return best
 
 
@@ -186,15 +192,15 @@ class Observations:
         return record
 
     def most_seen(
-        self, nodes: Sequence[ClusterNode], cluster: str, role: str, by: str, since: float
+        self, cluster: Sequence[ClusterNode], among: NodeSet, role: str, by: str, since: float
     ) -> tuple[Any, NodeSet]:
-        """Evaluate `count(ROLE(cluster) by FIELD)`. The field is tracked from the first call on."""
-        key = (cluster, role, by)
+        """Evaluate `count(ROLE(among) by FIELD)` in a cluster, which is tracked from now on."""
+        key = (cluster[0].cluster, role, by)
         if key not in self._holders:
             self._holders[key] = RoleHolders()
-            for node in nodes:
+            for node in cluster:
                 self.record_role(node)
-        value, holders = self._holders[key].largest_group(since)
+        value, holders = self._holders[key].largest_group(since, among.nodes)
         return value, NodeSet(holders)
 
     def record_role(self, node: ClusterNode) -> None:

@@ -82,7 +82,8 @@ class ControlFlow:
             case Step():
                 result = await self.steps.request(source, must=False)
             case _:
-                result = await self.values.fetch(statement.target.describe(), source)
+                name = statement.target.describe()
+                result = await self.values.fetch(name, source, statement.location)
         statement.target.store(result)
 
     async def schedule(self, statement: At) -> None:

@@ -247,10 +247,10 @@ class Interpreter:
         """Bind a name to the current value: `let old = leader(store)` keeps referring to that
         node.
         """
-        return self._defined(self._flow.values.let(name, value), value)
+        return self._defined(self._flow.values.let(name, value, caller_location()), value)
 
     async def fetch(self, name: str, value: Any) -> Expr:
-        return self._defined(await self._flow.values.fetch(name, value), value)
+        return self._defined(await self._flow.values.fetch(name, value, caller_location()), value)
 
     async def refresh(self, value: Any) -> None:
         await self._steps.starting.wait_for(value)
@@ -267,7 +267,7 @@ class Interpreter:
 
     async def each(self, values: Any) -> Sequence[Expr]:
         location = caller_location()
-        items = [NamedValue(each) for each in await self._flow.values.items(values)]
+        items = [NamedValue(each) for each in await self._flow.values.items(values, location)]
         self._recorder.pending.loop(location, self._loop_text(location), len(items))
         return items
 

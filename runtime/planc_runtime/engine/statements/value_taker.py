@@ -41,20 +41,32 @@ class ValueTaker:
     starting: StartingNodes
     _draws: Counter[str] = field(default_factory=Counter)
 
-    def let(self, name: str, value: Any) -> NamedValue:
+    def let(self, name: str, value: Any, location: SourceLocation | None) -> NamedValue:
         """Take a value that does not depend on the running system."""
-        return _named(name, value, self.scope(self._stream(name)))
+        return self._taken(name, value, self.scope(self._stream(name)), location)
 
-    async def fetch(self, name: str, value: Any) -> NamedValue:
+    async def fetch(self, name: str, value: Any, location: SourceLocation | None) -> NamedValue:
         """Take a value. No other task runs between its evaluation and the return."""
         await self.starting.wait_for(value)
         await self.context.refresh(value)
         scope = self.scope(self._stream(name))
         if isinstance(value, Expr):
             await prefetch(value, scope)
-        return _named(name, value, scope)
+        return self._taken(name, value, scope, location)
 
-    async def items(self, values: Any) -> Sequence[Any]:
+    def _taken(
+        self, name: str, value: Any, scope: Scope, location: SourceLocation | None
+    ) -> NamedValue:
+        found = _named(name, value, scope)
+        self._check_counts(value, location)
+        return found
+
+    def _check_counts(self, value: Any, location: SourceLocation | None) -> None:
+        """A name must not hide that `any 3 of` has found fewer nodes."""
+        if any(isinstance(each, AnyOf) for each in subexpressions(value)):
+            check_counts(location, describe(value), [value], self.context, self.pending)
+
+    async def items(self, values: Any, location: SourceLocation | None) -> Sequence[Any]:
         """Return the values of a `for`."""
         from planc_runtime.plan.loop_items import loop_items
 
@@ -63,6 +75,7 @@ class ValueTaker:
         with self.context.executing(describe(values)):
             scope = self.scope()
             items = loop_items(await evaluate(values, scope))
+            self._check_counts(values, location)
             if not (texts := cell_texts_of(values, scope)):
                 return items
             return [with_texts(each, texts_at(texts, at)) for at, each in enumerate(items)]
@@ -74,8 +87,7 @@ class ValueTaker:
             if isinstance(each, Argument):
                 found.append(await self._argument(each.describe(), each.known, found))
                 if not isinstance(found[-1], ErrorExpr):
-                    text = describe(each.known)
-                    check_counts(location, text, [each.known], self.context, self.pending)
+                    self._check_counts(each.known, location)
             else:
                 found.append(each)
         return found

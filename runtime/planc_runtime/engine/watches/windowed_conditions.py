@@ -17,7 +17,7 @@ from planc_runtime.plan.builtin_functions import CountBy
 from planc_runtime.plan.entities import Cluster, Mock
 from planc_runtime.plan.expectations import HistoryOf
 from planc_runtime.plan.expr import NamedValue, describe, evaluate, subexpressions
-from planc_runtime.plan.node_targets import InRole, OneNode
+from planc_runtime.plan.node_targets import InRole, NamedNode, OneNode
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
 
@@ -72,7 +72,7 @@ async def condition_in_window(
 def _reads_nodes(condition: Any) -> bool:
     """Return whether a condition depends on the running system, and not only on recorded values."""
     return any(
-        isinstance(part, Cluster | Mock | OneNode | InRole | CountBy)
+        isinstance(part, Cluster | Mock | OneNode | NamedNode | InRole | CountBy)
         or (isinstance(part, NamedValue) and isinstance(part.known, NodeSet))
         for part in subexpressions(condition)
     )
