@@ -5,8 +5,8 @@ Read `lifecycle.py` first: it has these phases in order. `wiring/` constructs th
 run, and each component receives only the components that it uses. The import contract in
 pyproject.toml lists the layers.
 
-`run.py` gives a scenario its stress run and its declared run, and `repeated_runs.py` repeats one
-whose result cannot stand. `statements/` interprets the scenario's body, `loads/` runs its
+`run.py` executes the runs of a scenario, and `attempts/` decides which those are.
+`statements/` interprets the scenario's body, `loads/` runs its
 workloads, `evidence/` sends the requests that checks need, and `judge/` and `recovery/` judge
 the result. `state/` and `nodes/` hold the state of the run. Faults are injected by
 `planc_runtime/faults`, which does not import the engine.

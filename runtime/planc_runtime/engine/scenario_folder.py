@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import shutil
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
@@ -56,42 +56,48 @@ def reset_folder(folder: Path) -> None:
         (folder / "logs").mkdir(parents=True)
 
 
-def set_aside(folder: Path, name: str, keeping: str = "") -> None:
-    """Move the files of a run into a subfolder."""
-    with writing(folder):
-        _move_files(folder, folder / name, keeping)
-        (folder / "logs").mkdir()
+class RunFolders:
+    """The files of a scenario's runs: the latest in its folder, and the others in subfolders."""
 
+    def __init__(self, top: Path) -> None:
+        self.top = top
+        self._names: list[str] = []
+        """The subfolder that each run has, or gets when it is set aside."""
 
-def bring_forward(folder: Path, name: str, other: str) -> None:
-    """Exchange the files of the run in a subfolder with those of the other run."""
-    with writing(folder):
-        _move_files(folder, folder / other, keeping=name)
-        _move_files(folder / name, folder)
-        (folder / name).rmdir()
+    def begin(self, kind: str) -> int:
+        """Make room for another run, and return its number. Raises CannotRun."""
+        number = len(self._names)
+        if number:
+            with writing(self.top):
+                self._set_aside()
+                (self.top / "logs").mkdir()
+        else:
+            reset_folder(self.top)
+        self._names.append(f"{kind}-{number + 1}" if kind in self._names else kind)
+        return number
 
+    def keep(self, main: int, subfolders: Mapping[int, str]) -> None:
+        """Put one run into the folder and some into subfolders, and delete all others."""
+        latest = len(self._names) - 1
+        with writing(self.top):
+            if main != latest:
+                self._set_aside()
+            for number, name in enumerate(self._names):
+                if number != main and number not in subfolders:
+                    _unlink_many_files(self.top / name)
+                    shutil.rmtree(self.top / name)
+            if main != latest:
+                for each in [*(source := self.top / self._names[main]).iterdir()]:
+                    each.rename(self.top / each.name)
+                source.rmdir()
+            for number, name in subfolders.items():
+                (self.top / self._names[number]).rename(self.top / name)
 
-def exchange(folder: Path, kept: str, *, replacing: str | None) -> None:
-    """Bring back the files that were set aside as `kept`, in place of those of the latest run.
-
-    The latest run is deleted, unless it is `replacing` a subfolder of those files.
-    """
-    with writing(folder):
-        if replacing is not None:
-            shutil.rmtree(folder / kept / replacing)
-        latest = folder / kept / (replacing or kept)
-        _move_files(folder, latest, keeping=kept)
-        if replacing is None:
-            shutil.rmtree(latest)
-        _move_files(folder / kept, folder)
-        (folder / kept).rmdir()
-
-
-def _move_files(source: Path, target: Path, keeping: str = "") -> None:
-    entries = [each for each in source.iterdir() if each.name != keeping]
-    target.mkdir(exist_ok=True)
-    for each in entries:
-        each.rename(target / each.name)
+    def _set_aside(self) -> None:
+        entries = [each for each in self.top.iterdir() if each.name not in self._names]
+        (target := self.top / self._names[-1]).mkdir()
+        for each in entries:
+            each.rename(target / each.name)
 
 
 @contextmanager

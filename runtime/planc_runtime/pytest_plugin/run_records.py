@@ -13,7 +13,7 @@ from planc_runtime.backend_support.seat import Cause, Seat
 from planc_runtime.engine.options import Options
 from planc_runtime.history.verdict import Result
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.results.repetition_rule import Doubt, Finished, NextRun, next_run
+from planc_runtime.results.repetition_rule import Disturbance, is_repeated_alone
 from planc_runtime.results.summary import DiscardedRun, Reason, ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import Ending, set_verdict
 from planc_vocabulary.result_kinds import ResultKind, Routine
@@ -62,20 +62,20 @@ class RunRecord:
 
     def discard_if_evicted(
         self, departure: Departure, declaration: ScenarioDeclaration, options: Options
-    ) -> NextRun | None:
-        """Return the run that replaces one which the guard has stopped, or None if that counts."""
+    ) -> bool:
+        """Discard a run that the guard has stopped, unless it counts. Return whether it was."""
         if departure.cause is None or departure.reason is None:
-            return None
+            return False
         summary, is_marked = self.summary, bool(declaration.xfail) or options.has_xfail_mark
-        finished = Finished(
+        is_repeated = is_repeated_alone(
             summary.verdict if summary else ScenarioVerdict.INTERRUPTED,
-            {Doubt.NEEDS_HOST if departure.cause is Cause.NEEDS_HOST else Doubt.SHARED_HOST},
+            Disturbance.EVICTED,
             is_certain=departure.has_early_violation,
             is_known_bug=is_marked and not options.ignore_xfail,
         )
-        if (following := next_run(finished)) is not None:
+        if is_repeated:
             self.discard(departure.reason, was_killed=not departure.has_early_violation)
-        return following
+        return is_repeated
 
     def annotate(self, departure: Departure, eviction: str | None) -> None:
         """Add what the guard knows to a run that counts. `eviction` ended the run before it."""

@@ -62,7 +62,6 @@ from planc_runtime.pytest_plugin.scenario_items import declaration_of, may_be_sk
 from planc_runtime.pytest_plugin.session import Session
 from planc_runtime.pytest_plugin.starved_runs import have_competed, lack_of_cpu
 from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced, decode
-from planc_runtime.results.repetition_rule import NextRun
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.session_request import TMPDIR_VARIABLE
 from planc_vocabulary.backend_choice import is_allowed
@@ -347,10 +346,8 @@ class Scheduler:
         if run.void_because:
             was_killed = departure.cause is not None and not departure.has_early_violation
             self._discard(item, run.void_because, was_killed=was_killed)
-        elif following := record.discard_if_evicted(
-            departure, imported_declaration(item), _options(item)
-        ):
-            self._repeat(item, departure, following)
+        elif record.discard_if_evicted(departure, imported_declaration(item), _options(item)):
+            self._repeat(item, departure)
         elif run.neighbours and any(each.kind is ResultKind.OLD_OUTPUT for each in reasons):
             self._discard(item, "another scenario may have opened the old output of its build")
             self._repeated_alone.add(item)
@@ -366,11 +363,11 @@ class Scheduler:
         self._admission.release(run.slot)
         run.resources.close()
 
-    def _repeat(self, item: pytest.Function, departure: Departure, following: NextRun) -> None:
+    def _repeat(self, item: pytest.Function, departure: Departure) -> None:
         assert departure.reason is not None
         self._void_after(item)
         self._session.expect_restart(item)
-        if following is NextRun.ALONE_AND_GUARDED:
+        if departure.cause is Cause.NEEDS_HOST:
             self._evictions[item] = departure.reason
         else:
             self._repeated_alone.add(item)

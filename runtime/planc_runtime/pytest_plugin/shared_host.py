@@ -25,7 +25,6 @@ from planc_runtime.engine.scenario_folder import scenario_folder
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.pytest_plugin.exclusive_lock import host_lock
 from planc_runtime.pytest_plugin.run_records import Departure, RunRecord
-from planc_runtime.results.repetition_rule import NextRun
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.session_request import TMPDIR_VARIABLE
 
@@ -132,10 +131,8 @@ class _GuardedRun:
             departure, subject = Departure.of(seat, seat.logs()), seat.subject or ""
         finally:
             seat.leave()
-        if following := self._record.discard_if_evicted(
-            departure, self._declaration, self._options
-        ):
-            self._prepare(following, departure, subject)
+        if self._record.discard_if_evicted(departure, self._declaration, self._options):
+            self._prepare(departure, subject)
             return None
         # Another repetition may have created what this one was about to, such as a cache.
         is_explained = self._shared.has_need(self._subject)
@@ -147,9 +144,9 @@ class _GuardedRun:
             self._shared.note(self._plan, Sharing.GUARDED)
         return summary
 
-    def _prepare(self, following: NextRun, departure: Departure, subject: str) -> None:
+    def _prepare(self, departure: Departure, subject: str) -> None:
         assert departure.reason is not None
-        if following is NextRun.ALONE_AND_GUARDED:
+        if departure.cause is Cause.NEEDS_HOST:
             self._eviction, self._subject = departure.reason, subject
         elif departure.cause is Cause.SIGNALS and self._sharing is not Sharing.ALONE_FOR_NOW:
             self._note(Sharing.UNGUARDED, departure.reason)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from planc_runtime.engine.judge.overload_correction import REACHED
 from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE, STARVED_SHARE
 from planc_runtime.history.verdict import Concern, Result
-from planc_runtime.results.repetition_rule import Doubt, Finished, next_run
+from planc_runtime.results.repetition_rule import Disturbance, is_repeated_alone
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -20,8 +20,9 @@ _CONTENTION = 0.25
 
 def lack_of_cpu(summary: ScenarioSummary, cpu_wait: float, *, had_idle_time: bool = False) -> str:
     """Return the lack of CPU time that may explain a result, or "" if the result stands."""
-    finished = Finished(summary.verdict, {Doubt.STARVED}, _is_inexcusable(summary))
-    if summary.is_unavailable or not next_run(finished):
+    is_certain = _is_inexcusable(summary)
+    is_open = is_repeated_alone(summary.verdict, Disturbance.STARVED, is_certain=is_certain)
+    if summary.is_unavailable or not is_open:
         return ""
     # The waits of all threads add up, so many brief ones reach any share on a half idle host.
     is_starved = cpu_wait > STARVED_SHARE and not had_idle_time

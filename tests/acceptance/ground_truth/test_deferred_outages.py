@@ -5,7 +5,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from planc_runtime.engine import run, single_run
+from planc_runtime.engine import single_run
+from planc_runtime.engine.attempts import decision
 from planc_runtime.engine.summary import finished_run
 from planc_runtime.pytest_plugin.starved_runs import lack_of_cpu
 
@@ -31,7 +32,7 @@ def play(tmp_path, monkeypatch):
     """Run a scenario as on real servers, with other traits in each run. All must be used."""
     script, assemble = SimpleNamespace(traits={}), single_run.assemble
     monkeypatch.setitem(sys.modules, "scripted_runs", script)
-    for module in (run, finished_run):
+    for module in (decision, finished_run):
         monkeypatch.setattr(module, "traits_of", lambda _: SimpleNamespace(simulated=False))
 
     def play(*traits, **lines):

@@ -22,7 +22,7 @@ from planc_host.host_admission import (
 )
 from planc_host.host_load import Reading
 from planc_host.system_calls.resources import usable_cpus
-from planc_runtime.results.repetition_rule import Doubt, Finished, next_run
+from planc_runtime.results.repetition_rule import Disturbance, is_repeated_alone
 from planc_runtime.results.summary import ScenarioVerdict
 
 _VERDICTS = {verdict.value: verdict for verdict in ScenarioVerdict}
@@ -57,22 +57,20 @@ class Admission(HostAdmission):
                 return TrialResult(NOT_STARTED)
             result = start()
             slot.is_overloaded = result.is_overloaded
-        doubts = set()
         if scenario is not None:
             # Until a run has ended, the others that execute may have started their clusters.
             if result.failed_to_start and self._can_start.get(scenario, slot.peak > 1):
-                doubts.add(Doubt.FAILED_START)
-            else:
-                self._record_start(scenario, result)
-        if may_repeat and slot.peak > 1 and result.is_overloaded:
-            doubts.add(Doubt.STARVED)
+                on_failed_start(result)
+                return self._start_again(start, cancelled, scenario, result)
+            self._record_start(scenario, result)
         is_unsafe = any(each.concern == SAFETY for each in result.violations)
         verdict = _VERDICTS.get(result.verdict, ScenarioVerdict.ERROR)
-        if not next_run(Finished(verdict, doubts, is_certain=is_unsafe, is_trial=True)):
+        is_starved = may_repeat and slot.peak > 1 and result.is_overloaded
+        # A search has better uses for its time than to repeat a pass.
+        if not is_starved or verdict is ScenarioVerdict.PASSED:
             return result
-        if scenario is not None and Doubt.FAILED_START in doubts:
-            on_failed_start(result)
-            return self._start_again(start, cancelled, scenario, result)
+        if not is_repeated_alone(verdict, Disturbance.STARVED, is_certain=is_unsafe):
+            return result
         repeated = self.run(start, cancelled, alone=True, may_repeat=False)
         is_finished = repeated.verdict not in ("interrupted", NOT_STARTED)
         if repeated.violations or (is_finished and not result.violations):
