@@ -39,6 +39,7 @@ from planc_host.host_load import HostLoad
 from planc_host.startup_tuning import resume_collections
 from planc_host.system_calls.resources import usable_cpus
 from planc_host.temporary_folders import parent_of_tmpdirs, run_tmpdir
+from planc_runtime.backend_support.seat import Cause
 from planc_runtime.backends.catalog import BUILT_IN, traits_of
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE

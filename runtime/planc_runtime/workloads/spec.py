@@ -169,8 +169,13 @@ class LoadSpec:
     """True if an operation may take the key of another. Otherwise the plan may rely on its keys."""
     cluster_tag: ClusterTag = NO_CLUSTER
     """The cluster that receives its operations."""
-    probes_sides: bool = False
-    """Whether side probes join the load while its nodes are divided."""
+    allows_side_probes: bool = False
+
+    @property
+    def probes_sides(self) -> bool:
+        """Whether side probes join the load while its nodes are divided."""
+        kinds = (self.probing_operations(changes=each) for each in (False, True))
+        return self.allows_side_probes and any(kinds)
 
     @property
     def key_prefix(self) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -14,11 +14,10 @@ from planc_runtime.faults.active_fault_registry import DECLARED_FAULT
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.flows import Flow, FlowCall
 from planc_runtime.results.summary import ScenarioSummary
-from planc_runtime.workloads.drive import Sender
 from planc_runtime.workloads.spec import LoadSpec
 
 if TYPE_CHECKING:
-    from planc_runtime.workloads.aimed_scheduler import AimedOperation
+    from planc_runtime.workloads.aimed_scheduler import AimedOperation, AimedSender
 
 
 @dataclass(slots=True)
@@ -27,14 +26,14 @@ class Aim:
     _operations: list[AimedOperation] = field(default_factory=list)
     _starts: list[asyncio.Event] = field(default_factory=list)
 
-    def prepare(self, client: Client, spec: LoadSpec) -> tuple[LoadSpec, Sender]:
-        """Return the settings and the sender of a load that these functions steer."""
+    def sender(self, client: Client, spec: LoadSpec) -> AimedSender:
+        """Return the sender of a load that these functions steer."""
         from planc_runtime.workloads.aimed_scheduler import AimedSender
 
         places = {name: _place_of_write(client, name) for name in spec.mix if spec.mix[name]}
         sender = AimedSender(places, self._operations, asyncio.Event())
         self._starts.append(sender.has_begun)
-        return replace(spec, clients=len(places)), sender
+        return sender
 
     def functions(self) -> dict[str, Callable[..., Awaitable[Any]]]:
         steps: dict[str, Callable[..., Awaitable[Any]]] = {

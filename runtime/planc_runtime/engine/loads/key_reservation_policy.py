@@ -6,7 +6,7 @@ Workloads are unchanged in scenarios whose checks need no such keys.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -15,7 +15,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.plan.entities import Client, Operation, Workload
 from planc_runtime.plan.library_loader import declared
-from planc_runtime.workloads.spec import LoadSpec, Reservation
+from planc_runtime.workloads.spec import Grants, LoadSpec, Reservation
 from planc_vocabulary.load_rules import FIRST_WRITE, KEPT_DELETES, RESERVED_KEYS, LoadRule
 from planc_vocabulary.operation_verbs import LOCAL_READ
 
@@ -40,24 +40,28 @@ class ReservedKeys:
     phases: RunPhases
     rules: frozenset[LoadRule]
 
-    def with_evidence(self, spec: LoadSpec, workload: Workload, seconds: float | None) -> LoadSpec:
-        """Return a load that keeps the evidence which the expectations of its scenario need."""
-        body = self.config.declaration.body
-        durable, spec = RESERVED_KEYS in self.rules, replace(spec, rules=self.rules)
-        loads = (workload, *declared(body.__globals__, Workload))
+    def grants_for(self, spec: LoadSpec, workload: Workload) -> Grants | None:
+        """Return the fencing tokens that a load shares with the others on its keys."""
+        loads = (workload, *declared(self.config.declaration.body.__globals__, Workload))
         sharing = [each for each in loads if each.key_name == workload.key_name]
         if _sends_tokens(spec) and any(sends(each, "acquire") for each in sharing):
-            spec = replace(spec, grants=self.oplog.grants.setdefault(workload.key_name, {}))
+            return self.oplog.grants.setdefault(workload.key_name, {})
+        return None
+
+    def reservation_for(
+        self, spec: LoadSpec, workload: Workload, seconds: float | None
+    ) -> Reservation | None:
+        """Return the keys that keep the evidence which the expectations of a scenario need."""
+        durable = RESERVED_KEYS in self.rules
         if not (durable or FIRST_WRITE in self.rules) or self.reader_of(workload) is None:
-            return spec
+            return None
         run = max(place for place, each in enumerate(self.phases.workloads) if each is workload)
         first = self.first_reserved(workload) + run * _RANGE
         max_keys = max(3, min(_MAX_KEYS, _MAX_BYTES // (spec.values.high or spec.values.low or 1)))
         pause = max(_MIN_PAUSE * _MAX_KEYS, seconds or 0.0) / max_keys
         deletes = self.deletes_reserved_keys(workload)
         last = first + _RANGE - 1
-        reservation = Reservation(first, last, durable or deletes, pause, deletes=deletes)
-        return replace(spec, reservation=reservation)
+        return Reservation(first, last, durable or deletes, pause, deletes=deletes)
 
     def deletes_reserved_keys(self, workload: Workload) -> bool:
         """Return whether a load deletes some reserved keys, which a restart could bring back."""

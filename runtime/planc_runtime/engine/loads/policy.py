@@ -1,11 +1,9 @@
-"""Policy that chooses how the loads of a run are sent, and tells them of coming faults."""
+"""The rules of a run's loads, and the coming faults for which those rules prepare."""
 
 from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
-from dataclasses import replace
-from functools import partial
 
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.run_phases import RunPhases
@@ -22,14 +20,11 @@ from planc_runtime.plan.actions import (
 )
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.variables import Assignment
-from planc_runtime.workloads.drive import AS_DECLARED, Sender
 from planc_runtime.workloads.fault_state import Disturbance, FaultState
 from planc_runtime.workloads.spec import IN_TURN, LoadSpec
-from planc_runtime.workloads.stress.scheduler import ClumpSender
 from planc_vocabulary.faults import HEALED_BY_START, HEALING_FAULTS, INTERRUPTING
 from planc_vocabulary.load_rules import rules_for
-from planc_vocabulary.scenario_facts import Facts, Feature
-from planc_vocabulary.scenario_runs import STRESS_CLIENTS, Run
+from planc_vocabulary.scenario_facts import Facts
 
 _CLOSED_LOOP_OPERATIONS = 1000
 """The number of operations that is assumed if neither a rate nor a limit gives it."""
@@ -41,25 +36,10 @@ _GAP = 0.9
 
 class LoadPolicy:
     def __init__(self, config: ScenarioConfig, phases: RunPhases, faults: ActiveFaults) -> None:
-        self._config, self._phases, self._faults = config, phases, faults
+        self._phases, self._faults = phases, faults
         self.rules = frozenset(rules_for(config.declaration.facts, config.run))
         self._upcoming: list[Disturbance] = []
         self._step_times: list[float] = []
-
-    def prepare(
-        self, workload: Workload, spec: LoadSpec, seconds: float | None, *, is_alone: bool
-    ) -> tuple[LoadSpec, Sender]:
-        """Return the final settings of a load and its sender."""
-        if self._config.run is Run.DECLARED:
-            return spec, AS_DECLARED
-        facts, rng = self._config.declaration.facts, self._config.rng
-        has_property = bool(facts.properties) or Feature.DURABILITY in facts.features
-        spec = replace(spec, shares_keys=has_property or repeats_keys(spec, seconds))
-        if gets_stress_clients(workload, facts):
-            spec = replace(spec, clients=STRESS_CLIENTS)
-        spec = replace(spec, pairs_only=self._config.pairs_only)
-        own = partial(rng, "clumps", self.stream_of(workload), len(self._phases.blocks))
-        return spec, ClumpSender(own, partial(rng, "beat"), is_alone=is_alone)
 
     def stream_of(self, workload: Workload) -> str:
         """Return the name of a workload's random streams, which survives a renaming."""

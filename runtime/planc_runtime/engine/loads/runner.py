@@ -6,22 +6,21 @@ import asyncio
 from collections.abc import Iterator, Sequence
 from contextlib import AbstractAsyncContextManager, contextmanager, nullcontext
 from dataclasses import dataclass, replace
-from functools import partial
 from typing import Any
 
 from planc_host import optional_parts
 from planc_host.system_calls.processes import FORKS_ANY_WORK
 from planc_runtime.checkers.operation_formatting import plural
+from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.control_hooks import ControlHooks
-from planc_runtime.engine.loads.aim import Aim
 from planc_runtime.engine.loads.flow_expectations import (
     sent_flows,
 )
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
+from planc_runtime.engine.loads.load_planner import LoadOrder, LoadPlanner, PlannedLoad
 from planc_runtime.engine.loads.load_share import LoadClient, LoadShare
-from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.loads.policy import LoadPolicy
 from planc_runtime.engine.loads.recoveries import RecoveryWatcher
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -41,9 +40,8 @@ from planc_runtime.plan.expr import describe
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.operation_generator import OperationGenerator
-from planc_runtime.workloads.spec import LoadSpec
 from planc_vocabulary import limits
-from planc_vocabulary.scenario_runs import Run, has_sides
+from planc_vocabulary.scenario_runs import Run
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,7 +61,7 @@ class LoadRunner:
     reserved_keys: ReservedKeys
     recovery_watcher: RecoveryWatcher
     policy: LoadPolicy
-    aim: Aim
+    planner: LoadPlanner
 
     def subscribed(self, workloads: Sequence[Workload]) -> AbstractAsyncContextManager[None]:
         """See `SubscriptionRunner.subscribed`."""
@@ -106,37 +104,22 @@ class LoadRunner:
     async def drive_workload(
         self,
         workload: Workload,
+        order: LoadOrder,
         *,
-        seconds: float | None,
-        rate: Any = None,
         until: asyncio.Future[float] | None = None,
-        generated: Sequence[Any] = (),
         start: asyncio.Barrier | None = None,
-        is_alone: bool = True,
     ) -> LoadStats:
-        """Drive a workload and return its statistics. See `workloads.drive` for `seconds` and
-        `until`.
-        """
-        spec = self._spec(workload, rate)
-        _check_limits(spec, seconds if until is None else None)
-        if seconds is None and spec.limit and spec.rate and spec.rate.end > 0:
-            self.context.allow_time(spec.rate.when(spec.limit))
-        spec = replace(spec, values=replace(spec.values, generated=generated))
-        spec = self.reserved_keys.with_evidence(spec, workload, seconds)
-        declared_clients = spec.clients
-        spec, sender = self.policy.prepare(workload, spec, seconds, is_alone=is_alone)
-        self.recorder.notes.has_added_clients |= spec.clients > declared_clients
+        """Drive a workload and return its statistics. See `workloads.drive` for `until`."""
         nodes = await self.target_nodes(workload)
         nodes = served_by(workload.client, nodes) or nodes
-        parts = self._processes(workload, spec.clients)
-        if self.config.is_aimed:
-            if seconds is None and spec.rate is None and spec.limit is None:
-                (spec, sender), parts = self.aim.prepare(workload.client, spec), 1
-            else:
-                reason = "it has a duration, a `rate` or a number of `operations`"
-                self.aim.remark(f"`{workload.name}` meets the faults only at random, as {reason}")
-        share = self._share(workload, spec, nodes, parts, direct=workload.nodes is not None)
-        share = replace(share, sender=sender, faults=self.policy.fault_state)
+        endpoints = self._endpoints(workload, nodes)
+        planned = self.planner.plan(workload, order, len(endpoints))
+        spec, seconds = planned.spec, order.seconds
+        if seconds is None and spec.limit and spec.rate and spec.rate.end > 0:
+            self.context.allow_time(spec.rate.when(spec.limit))
+        self.recorder.notes.has_added_clients |= planned.adds_clients
+        parts = 1 if planned.is_aimed else self._processes(workload, spec.clients)
+        share = self._share(workload, planned, nodes, endpoints, parts)
         await self.faults.extend_to_new_hosts()
         names = tuple(each.node for each in share.endpoints)
         homes = [each for each in nodes if each.name in names[: spec.clients]]
@@ -148,42 +131,27 @@ class LoadRunner:
             else nullcontext()
         ) as recoveries:
             share = replace(share, recoveries=recoveries, start=start)
-            with self._watching_sides(workload, share) as share:
+            sides = self._watching_sides(workload, share) if planned.watches_sides else None
+            with sides or nullcontext(share) as share:
                 load = await self._drive(workload.client, share, parts, seconds, until)
         return replace(load, nodes=names)
 
     @contextmanager
     def _watching_sides(self, workload: Workload, share: LoadShare) -> Iterator[LoadShare]:
         """Record how faults divide a load's nodes, and yield its share with any side probes."""
-        if len(share.endpoints) < 2 or not self._judges_sides():
-            yield share
-            return
         from planc_runtime.engine.loads.divisions import DivisionWatcher
 
         watcher = DivisionWatcher(self.topology, self.faults, workload, share.endpoints)
-        spec, passed_on = share.spec, set[tuple[str, float]]()
+        passed_on = set[tuple[str, float]]()
         members = [e._replace(client=replace(e.client, passed_on=passed_on)) for e in share.members]
         share = replace(share, members=members)
-        if self.config.run is Run.STRESS:
-            # A second login may end the session of the only client.
-            may_log_in = spec.clients > 1 or workload.client.token is None
-            if may_log_in and any(spec.probing_operations(changes=e) for e in (False, True)):
-                spec = replace(spec, probes_sides=True)
-                share = replace(share, spec=spec, assignments=watcher.assignments)
-            else:
-                self.phases.unprobed.add(workload.name)
+        if share.spec.probes_sides:
+            share = replace(share, assignments=watcher.assignments)
+        elif self.config.run is Run.STRESS:
+            self.phases.unprobed.add(workload.name)
         with watcher.watching():
             yield share
         self.phases.divisions += watcher.divisions
-
-    def _judges_sides(self) -> bool:
-        """A declared run leaves the sides to its stress run, if it has one."""
-        declaration = self.config.declaration
-        if not has_sides(declaration.facts):
-            return False
-        if declaration.stress is None and self.recorder.notes.is_running_system:
-            return True
-        return self.config.run is Run.STRESS or declaration.stress is False
 
     async def _drive(
         self,
@@ -226,28 +194,25 @@ class LoadRunner:
         """
         if workload.values is not None and workload.values.described is not None:
             return None
-        spec, rng = replace(self._spec(workload), part=sent), self.context.rng("probes", operation)
+        spec = replace(self.planner.declared(workload), part=sent)
+        rng = self.context.rng("probes", operation)
         generator = OperationGenerator(spec, rng, self.oplog.values, self.context.now)
         return generator.independent_arguments(operation, next(self.oplog.processes))
 
-    def _spec(self, workload: Workload, rate: Any = None) -> LoadSpec:
-        spec = load_spec(workload, self.context, rate)
-        spec = replace(spec, cluster_tag=self.topology.tag_of(workload.on.name))
-        if suffix := self.topology.key_suffix:
-            keys = replace(spec.keys, name=self.reserved_keys.key_prefix(workload))
-            return replace(spec, keys=keys, client_suffix=suffix)
-        return spec
+    def _endpoints(self, workload: Workload, nodes: Sequence[ClusterNode]) -> Sequence[Endpoint]:
+        if workload.nodes is None:
+            return self.client_factory.entrances(workload.client, nodes)
+        return self.client_factory.endpoints(workload.client, nodes, listed=True)
 
     def _share(
         self,
         workload: Workload,
-        spec: LoadSpec,
+        planned: PlannedLoad,
         nodes: Sequence[ClusterNode],
+        endpoints: Sequence[Endpoint],
         parts: int,
-        *,
-        direct: bool,
     ) -> LoadShare:
-        client = workload.client
+        client, spec = workload.client, planned.spec
         clients = [
             self.client_factory.client_spec(client, workload.timeout, part) for part in range(parts)
         ]
@@ -255,8 +220,6 @@ class LoadRunner:
         if self.config.strategy.leaves_followers and is_lone:
             clients = [replace(each, leaves_followers=True) for each in clients]
         clients = [self.controls.intercepted(each, client, workload.name) for each in clients]
-        endpoints = partial(self.client_factory.endpoints, listed=workload.nodes is not None)
-        where = (endpoints if direct else self.client_factory.entrances)(client, nodes)
         members, stream, world = [], self.policy.stream_of(workload), self.topology.world
         for position in range(spec.clients):
             name = f"client-{workload.name}-{position + 1}"
@@ -270,10 +233,12 @@ class LoadRunner:
             self.phases,
             spec,
             members,
-            where,
+            endpoints,
             self.oplog.values,
             self.oplog.processes,
             stream,
+            planned.sender,
+            faults=self.policy.fault_state,
         )
 
     def _processes(self, workload: Workload, clients: int) -> int:
@@ -308,16 +273,3 @@ class LoadRunner:
             f"{describe(workload.nodes)}"
         )
         raise StepFailed(message)
-
-
-def _check_limits(spec: LoadSpec, seconds: float | None) -> None:
-    """Raise CannotRun for a load that is too large. `seconds` is None if it may end earlier."""
-    size = check_limit(limits.VALUE_SIZE, spec.values.high or spec.values.low or 0)
-    check_limit(limits.BYTES_IN_FLIGHT, check_limit(limits.CLIENTS, spec.clients) * size)
-    check_limit(limits.of_keys(spec.keys.distribution), spec.keys.count)
-    check_limit(limits.TRANSACTION_STEPS, spec.steps.high)
-    check_limit(limits.OPERATIONS, spec.limit or 0)
-    if spec.rate is not None:
-        check_limit(limits.RATE, max(spec.rate.start, spec.rate.end))
-        due = round(min(spec.rate.due(seconds or 0.0), spec.most))
-        check_limit(limits.BYTES_WRITTEN, check_limit(limits.OPERATIONS, due) * size)

@@ -15,6 +15,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.inputs.workload_values import WorkloadValues, remarks
+from planc_runtime.engine.loads.load_planner import LoadOrder
 from planc_runtime.engine.loads.operation_proof import OperationProof
 from planc_runtime.engine.loads.runner import LoadRunner
 from planc_runtime.engine.nodes.template_rendering import number
@@ -305,14 +306,16 @@ class BlockRunner:
                 running.group = group
 
                 def drive(start: asyncio.Barrier | None) -> list[asyncio.Task[LoadStats]]:
-                    run = partial(self.load_runner.drive_workload, seconds=seconds, rate=rate)
-                    run = partial(run, is_alone=len(workloads) == 1)
-                    ends = dict.fromkeys(stopped, reached)
+                    run, ends = self.load_runner.drive_workload, dict.fromkeys(stopped, reached)
+                    order = partial(
+                        LoadOrder, seconds=seconds, rate=rate, is_alone=len(workloads) == 1
+                    )
+                    orders = (
+                        order(generated=values[w], may_end_early=w in ends) for w in workloads
+                    )
                     return [
-                        group.create_task(
-                            run(w, until=ends.get(w), generated=values[w], start=start)
-                        )
-                        for w in workloads
+                        group.create_task(run(w, each, until=ends.get(w), start=start))
+                        for w, each in zip(workloads, orders, strict=True)
                     ]
 
                 # A trigger must not miss the first operation of the load, and a suite that runs

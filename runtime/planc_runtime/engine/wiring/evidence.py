@@ -10,6 +10,7 @@ from planc_runtime.engine.evidence.convergence_retries import Convergence
 from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.evidence.queue_drain import QueueDrain
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
+from planc_runtime.engine.loads.load_planner import LoadPlanner
 from planc_runtime.engine.loads.operation_proof import OperationProof
 from planc_runtime.engine.loads.policy import LoadPolicy
 from planc_runtime.engine.loads.recoveries import RecoveryWatcher
@@ -36,6 +37,16 @@ def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) ->
     oplog, phases, faults, clients = run.oplog, run.phases, run.faults, requests.client_factory
     load_policy = LoadPolicy(config, phases, faults)
     reserved_keys = ReservedKeys(config, context, oplog, phases, load_policy.rules)
+    planner = LoadPlanner(
+        config,
+        topology,
+        context,
+        run.recorder.notes,
+        phases,
+        load_policy,
+        reserved_keys,
+        monitoring.aim,
+    )
     load_runner = LoadRunner(
         config,
         topology,
@@ -50,7 +61,7 @@ def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) ->
         reserved_keys,
         RecoveryWatcher(context, faults, monitoring.readiness),
         load_policy,
-        monitoring.aim,
+        planner,
     )
     proof = OperationProof(
         config,
