@@ -18,7 +18,6 @@ from typing import TYPE_CHECKING, Any
 import pytest
 from _pytest.skipping import xfailed_key
 
-from planc_host import optional_parts
 from planc_host.startup_tuning import resume_collections, session_variables
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.pytest_plugin.collection import repetitions
@@ -42,16 +41,14 @@ from planc_runtime.pytest_plugin.session import (
     names_backend,
     request_of,
     shared_folder_of_xdist,
+    strategy_of,
 )
-from planc_vocabulary.controls.argument_parser import SURVEY
 
 if TYPE_CHECKING:
     from planc_runtime.engine.options import Options, Test
-    from planc_runtime.engine.strategy import Strategy
     from planc_runtime.plan.scenario import ScenarioDeclaration
     from planc_runtime.results.redaction import Redactor
     from planc_runtime.results.summary import ScenarioSummary
-    from planc_runtime.session_request import SessionRequest
 
 _SUMMARY: pytest.StashKey[ScenarioSummary | None] = pytest.StashKey()
 _NEED_OPT_IN = ("external", "kubernetes")
@@ -296,7 +293,7 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
         simulator=request.simulator,
         reports=session.reports_of(plan),
         plant=request.plant,
-        strategy=_strategy_of(request, control),
+        strategy=strategy_of(request, control),
         coverage=request.coverage,
         stretch=request.stretch,
         new_baseline=request.new_baseline,
@@ -316,19 +313,6 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
         has_xfail_mark=item.get_closest_marker("xfail") is not None,
     )
     return _on_backend(backend, options, item, declaration)
-
-
-def _strategy_of(request: SessionRequest, control: str | None) -> Strategy:
-    from planc_runtime.engine.strategy import Strategy
-
-    strategy = Strategy()
-    if control or request.control_of:
-        survey = control == SURVEY or bool(request.control_of)
-        defect = None if control == SURVEY else control
-        strategy = optional_parts.control_strategy(defect, survey=survey)
-    elif request.is_trial:
-        strategy = optional_parts.trial_strategy(request)
-    return strategy
 
 
 def _on_backend(

@@ -14,6 +14,7 @@ from typing import IO, TYPE_CHECKING, Any
 
 import pytest
 
+from planc_host import optional_parts
 from planc_host.system_calls.descriptors import descriptor_of_parent
 from planc_host.text_sanitizer import sanitize
 from planc_runtime import parent_watchdog
@@ -36,10 +37,10 @@ from planc_runtime.pytest_plugin.scenario_items import (
 )
 from planc_runtime.results import progress_messages
 from planc_runtime.session_request import TERMINAL_VARIABLE, SessionRequest
-from planc_vocabulary.controls.argument_parser import SURVEY
 
 if TYPE_CHECKING:
     from planc_host.report_dir_lock import ReportDir
+    from planc_runtime.engine.strategy import Strategy
     from planc_runtime.pytest_plugin.result_recorder import ResultRecorder
     from planc_runtime.pytest_plugin.run_history import RunHistory
 
@@ -67,6 +68,22 @@ class _Choice(StrEnum):
     @property
     def is_in_run(self) -> bool:
         return self in (_Choice.NOW, _Choice.OTHER_PHASE)
+
+
+def strategy_of(request: SessionRequest, control: str | None) -> Strategy:
+    """Return the strategy of a test, given the control that the request has for it."""
+    from planc_runtime.engine.strategy import Strategy
+
+    strategy = Strategy()
+    if control or request.control_of:
+        from planc_vocabulary.controls.argument_parser import SURVEY
+
+        survey = control == SURVEY or bool(request.control_of)
+        defect = None if control == SURVEY else control
+        strategy = optional_parts.control_strategy(defect, survey=survey)
+    elif request.is_trial:
+        strategy = optional_parts.trial_strategy(request)
+    return strategy
 
 
 def request_of(config: pytest.Config, root: Path | None = None) -> SessionRequest:
@@ -313,13 +330,12 @@ class Session:
     def _folder_of(self, test: CollectedTest, request: SessionRequest) -> Path:
         from planc_runtime.engine.options import Options, Test
         from planc_runtime.engine.scenario_folder import scenario_folder
-        from planc_runtime.engine.strategy import Strategy
 
         control = request.control_for(f"{test.plan.source}::{test.name}")
         options = Options(
             reports=self.reports_of(test.plan),
             plant=request.plant,
-            strategy=Strategy(defect=None if control == SURVEY else control),
+            strategy=strategy_of(request, control),
         )
         return scenario_folder(test.plan.key, Test(test.name, repeat=test.repeat), options)
 
