@@ -9,8 +9,8 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
-from decimal import Decimal
 
+from planc_vocabulary.decimals import divide, multiply, parse_decimal
 from planc_vocabulary.type_names import TypeName
 
 
@@ -92,9 +92,10 @@ def to_si(value: int | float, unit: str) -> int | float:
     """
     found = UNITS[unit]
     if unit.startswith("/"):
-        return float(Decimal(str(value)) / Decimal(round(1 / found.factor)))
-    exact = Decimal(str(value)) * Decimal(str(found.factor))
-    return int(exact) if found.type == "size" else float(exact)
+        rate: float = divide(value, round(1 / found.factor))
+        return rate
+    exact: float = multiply(value, float(found.factor))
+    return int(exact) if found.type == "size" else exact
 
 
 def parse_quantity(text: str) -> int | float:
@@ -103,4 +104,6 @@ def parse_quantity(text: str) -> int | float:
     if match is None or match["unit"] not in UNITS:
         raise ValueError(f"{text!r} is not a number with a unit, such as '80ms'")
     number = match["number"]
-    return to_si(int(number) if number.lstrip("-").isdigit() else float(number), match["unit"])
+    return to_si(
+        int(number) if number.lstrip("-").isdigit() else parse_decimal(number), match["unit"]
+    )

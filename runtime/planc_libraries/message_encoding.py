@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-import json
 from typing import Any
+
+from planc_runtime.interfaces.exact_json import json_text, parse_json
 
 
 def encode(value: Any) -> bytes:
-    return json.dumps(value).encode()
+    return json_text(value).encode()
 
 
 def decode(body: bytes | None) -> Any:
     """Return the value of a message. One that another producer wrote may not be JSON."""
     text = (body or b"").decode("utf-8", "replace")
     try:
-        return json.loads(text)
+        return parse_json(text)
     except ValueError:
         return text

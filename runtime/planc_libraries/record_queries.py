@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 from abc import ABC, abstractmethod
 from collections import Counter, defaultdict
@@ -10,6 +9,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from planc_runtime.clients.credentials import logins_to, of_product
+from planc_runtime.interfaces.exact_json import json_text, parse_json
 from planc_vocabulary.products import Product
 
 Query = Mapping[str, Any]
@@ -58,13 +58,13 @@ def field_of(value: Any, path: str) -> Any:
 
 
 def text_of(value: Any) -> str:
-    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+    return value if isinstance(value, str) else json_text(value, ensure_ascii=False)
 
 
 def decoded(text: str) -> Any:
     """Return the object or array in a text, or else the text."""
     try:
-        return json.loads(text) if text.startswith(("{", "[")) else text
+        return parse_json(text) if text.startswith(("{", "[")) else text
     except (ValueError, RecursionError):
         return text
 

@@ -7,7 +7,6 @@ larger budget or with another model. The joined history of a plan is checked one
 from __future__ import annotations
 
 import argparse
-import json
 import os
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -45,6 +44,7 @@ from planc_runtime.history.importers.unsupported_workloads import (
 from planc_runtime.history.loader import is_of_another_tool, read_histories
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation_kinds import is_stream_event
+from planc_runtime.interfaces.exact_json import json_text, parse_json
 from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.final_read_properties import NEED_FINAL_READS_OF_EACH_NODE
@@ -219,7 +219,7 @@ def _checker_options(options: argparse.Namespace, wanted: Sequence[str]) -> dict
         if not equals or not name:
             raise CannotRun(f"{text!r} is not an option", help="write NAME=VALUE: strict=true")
         try:
-            given[name] = json.loads(value)
+            given[name] = parse_json(value)
         except ValueError:
             given[name] = value
         if name not in known:
@@ -338,7 +338,7 @@ def _check(
     )
     if options.format == "json":
         notes = {"notes": importing.notes} if importing.notes else {}
-        print(disarm_json(json.dumps(_record(name, wanted, verdict) | notes, default=str)))
+        print(disarm_json(json_text(_record(name, wanted, verdict) | notes, default=str)))
     else:
         print("\n".join(_lines(name, "" if single_property else wanted, verdict)))
     return verdict.result

@@ -65,7 +65,7 @@ def _of_response(name: n.Name, scope: Scope) -> Hint | None:
     if name.id == VALUE_FIELD:
         return Hint("only an operation with `returns` has a `value`; the body itself is `json`")
     if name.id in _WORDS_FOR_BODY:
-        return write_instead(name.span, "json")
+        return Hint("the body of the response is `json`, or `text` as a string")
     if nearest(name.id, scope.known()):
         return None
     owner = VALUE_FIELD if VALUE_FIELD in response.names else "json"

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from planc_formats.case_files.records import BadCaseFile, Reading, with_text
+from planc_vocabulary.decimals import parse_decimal
 
 AS_TEXT = ":text"
 _NUMBER = re.compile(r"-?(?:0|[1-9][0-9]{0,99})(\.[0-9]+)?")
@@ -14,6 +15,8 @@ _FORMATTED_NUMBER = re.compile(r"-?[0-9][0-9.]*+(?:,[0-9][0-9,.]*+|[0-9,]*+[eE][
 """A spreadsheet writes `1,234` for two different numbers, and `1.2E+11` for a truncated one."""
 _THOUSANDS = re.compile(r"-?[1-9][0-9]{0,2}\.[0-9]{3}")
 """Where spreadsheets separate cells with semicolons, they write `1.200` for 1200."""
+_DECIMAL_COMMA = re.compile(r"-?(?:0|[1-9][0-9]{0,99}|[1-9][0-9]{0,2}(?:\.[0-9]{3})+),[0-9]+")
+"""There, they also write `12,50` and `1.200,50`."""
 
 
 class Cell(NamedTuple):
@@ -34,7 +37,7 @@ class Cell(NamedTuple):
         if word.lower() in ("true", "false"):
             return word.lower() == "true"
         if number := _NUMBER.fullmatch(word):
-            return float(word) if number[1] else int(word)
+            return parse_decimal(word) if number[1] else int(word)
         return self.text
 
 
@@ -48,14 +51,32 @@ def values_of(column: Column, separator: str, reading: Reading) -> list[Any]:
     """Return the value of each cell. An empty one is a string in any column. Raises BadCaseFile."""
     if column.title.endswith(AS_TEXT):
         return [each.written for each in column.cells]
+    as_written = column
+    if separator == ";":
+        column = _with_decimal_points(column)
     _require_none(_FORMATTED_NUMBER, column)
     filled = [each for each in column.cells if each.text.strip()]
     if len(set(map(_kind, filled))) > 1 and column.name not in reading.calculated:
         _warn_of_mixture(column, filled, reading)
-        return [each.text for each in column.cells]
+        return [each.text for each in as_written.cells]
     if separator == ";":
-        _require_none(_THOUSANDS, column)
+        _require_none(_THOUSANDS, as_written)
     return [with_text(each.scalar, each.text) for each in column.cells]
+
+
+def _with_decimal_points(column: Column) -> Column:
+    """Convert the decimal commas. Beside `1.5`, the comma of `1,200` may group digits instead."""
+    numbers = (_NUMBER.fullmatch(each.written.strip()) for each in column.cells)
+    if any(each and each[1] for each in numbers):
+        return column
+    return column._replace(
+        cells=[
+            each._replace(written=each.written.replace(".", "").replace(",", "."))
+            if _DECIMAL_COMMA.fullmatch(each.written.strip())
+            else each
+            for each in column.cells
+        ]
+    )
 
 
 def _kind(cell: Cell) -> str:

@@ -17,6 +17,7 @@ from planc_formats.case_files.records import (
     variable_of,
     with_text,
 )
+from planc_vocabulary.decimals import parse_decimal
 
 MAX_DEPTH = 20
 _NEXT_ROW = re.compile(r"[^\s,\]]")
@@ -51,7 +52,7 @@ def json_records(text: str) -> Iterator[Record]:
 
 
 def _decimal(text: str) -> Any:
-    return with_text(float(text), text)
+    return with_text(parse_decimal(text), text)
 
 
 def _object(line: int, pairs: list[tuple[str, Any]]) -> dict[str, Any]:

@@ -7,7 +7,7 @@ different total has observed a partial transfer.
 from __future__ import annotations
 
 from collections.abc import Hashable, Mapping, Sequence
-from math import isclose, isnan
+from math import isnan
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget
@@ -38,10 +38,10 @@ def bank_total(history: History, *, options: Mapping[str, Any], budget: Budget) 
     if not full_reads:
         return inconclusive(expectation, "the accounts were never read")
     first, shown = full_reads[0]
-    total = float(options.get("total", sum(shown)))
+    total = number(canonical(options["total"])) if "total" in options else sum(shown)
     for operation, balances in full_reads:
         found = sum(balances)
-        if not isclose(found, total, rel_tol=1e-9, abs_tol=1e-6):
+        if found != total:
             counterexample = (
                 [operation] if "total" in options or operation is first else [first, operation]
             )

@@ -12,6 +12,7 @@ from collections.abc import Hashable
 from typing import Any
 
 from planc_runtime.interfaces.text_conversion import bytes_text, scalar_text
+from planc_vocabulary.decimals import plain_number
 
 
 def canonical(value: Any) -> Hashable:
@@ -24,7 +25,7 @@ def canonical(value: Any) -> Hashable:
         return value  # type: ignore[no-any-return]
     if kind is int:
         return str(value)
-    match value:
+    match value := plain_number(value):
         case str():
             return value
         case bool() | int() | float():

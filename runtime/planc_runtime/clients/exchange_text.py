@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import html
-import json
 import re
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
@@ -12,6 +11,7 @@ from typing import Any
 from planc_runtime.clients import spec
 from planc_runtime.errors import PlancError
 from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.text_conversion import bytes_text
 from planc_runtime.plan.excerpts import EXAMINED, WIDTH, excerpt, long_excerpt, redacted
@@ -153,6 +153,6 @@ def _text(value: Any) -> str:
 
 def _json(value: Any) -> str:
     try:
-        return json.dumps(value, ensure_ascii=False, default=str)
+        return json_text(value, ensure_ascii=False, default=str)
     except (TypeError, ValueError, RecursionError):
         return f"({type(value).__name__})"

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import codecs
-import json
 import zlib
 from collections.abc import Callable, Mapping
 from email.message import Message
@@ -12,6 +11,7 @@ from typing import Any
 
 from planc_runtime.clients.http_parser import CutResponse, HttpResponse
 from planc_runtime.clients.issued_tokens import tokens_in, tokens_in_headers
+from planc_runtime.interfaces.exact_json import DECODER, parse_json
 from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.plan.scope import BodyTruncated
 from planc_runtime.plan.undecodable_body import CUT_BY_FAULT, Undecodable
@@ -21,8 +21,8 @@ MAX_DECODED = 64 << 20
 """The largest size in bytes to which a compressed body may expand."""
 MAX_CODINGS = 4
 TRUNCATED = "the connection ended without a TLS close_notify, so the body may be incomplete"
-scan_json: Callable[[str, int], tuple[Any, int]] = vars(json.JSONDecoder())["scan_once"]
-"""Equivalent to `json.loads`, but does not skip whitespace around the value."""
+scan_json: Callable[[str, int], tuple[Any, int]] = vars(DECODER)["scan_once"]
+"""Equivalent to `parse_json`, but does not skip whitespace around the value."""
 
 _BODY_FIELDS = frozenset({"text", "json"})
 _GZIP, _ZLIB, _RAW = 16 + zlib.MAX_WBITS, zlib.MAX_WBITS, -zlib.MAX_WBITS
@@ -194,11 +194,11 @@ def _parsed(content: bytes, headers: Mapping[str, str]) -> Any:
     except (StopIteration, ValueError):
         pass
     try:
-        return json.loads(content)
+        return parse_json(content)
     except ValueError:
         if (charset := _charset(headers, content)) is None:
             raise
-    return json.loads(content.decode(charset))
+    return parse_json(content.decode(charset))
 
 
 def _claims_json(headers: Mapping[str, str], content: bytes) -> bool:

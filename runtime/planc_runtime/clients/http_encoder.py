@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Callable, Mapping
 from functools import lru_cache
@@ -11,6 +10,7 @@ from urllib.parse import quote
 
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.spec import Arguments, HttpRequest, HttpTemplate, Scope
+from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.interfaces.reply_class import ReplyClass
 
 WITHOUT_LENGTH = frozenset({"GET", "HEAD"})
@@ -195,5 +195,5 @@ def _length(size: int) -> bytes:
 
 def body_of(request: HttpRequest) -> bytes:
     if request.has_json:
-        return json.dumps(request.json).encode()
+        return json_text(request.json).encode()
     return b"" if request.body is None else request.body.encode(errors="surrogateescape")

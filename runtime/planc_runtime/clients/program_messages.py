@@ -6,7 +6,6 @@ misspelled field or a doubtful `fail` would otherwise become a wrong verdict.
 
 from __future__ import annotations
 
-import json
 from typing import Any
 
 from planc_runtime.clients.errors import NotSent, Unsendable
@@ -14,6 +13,7 @@ from planc_runtime.clients.outcome import absent_reply
 from planc_runtime.clients.spec import OperationSpec, Scope
 from planc_runtime.history.http_not_found import READING_VERBS
 from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.exact_json import json_text, parse_json
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 
@@ -43,7 +43,7 @@ def encode_request(number: int, operation: OperationSpec, scope: Scope) -> bytes
     arguments = {name: scope[name] for name in operation.parameters}
     request = {"id": number, "operation": operation.name, "arguments": arguments}
     try:
-        return json.dumps(request, allow_nan=False).encode() + b"\n"
+        return json_text(request, allow_nan=False).encode() + b"\n"
     except (TypeError, ValueError) as error:
         raise Unsendable(str(error)) from None
 
@@ -51,7 +51,7 @@ def encode_request(number: int, operation: OperationSpec, scope: Scope) -> bytes
 def decode(line: bytes) -> Message | None:
     """Return the object on a line, or None for other output, such as that of a library."""
     try:
-        message = json.loads(line)
+        message = parse_json(line)
     except (ValueError, RecursionError):
         return None
     return message if isinstance(message, dict) else None

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
 from functools import lru_cache
 from typing import Any, NamedTuple
 
 import hiredis
 
+from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.interfaces.text_conversion import WrittenNumber
 
 _INCOMPLETE = object()
@@ -124,5 +124,5 @@ def _text(value: Any) -> str:
     if isinstance(value, WrittenNumber):
         return value.text
     if isinstance(value, bool | list | tuple | dict):
-        return json.dumps(value, ensure_ascii=False, default=str)
+        return json_text(value, ensure_ascii=False, default=str)
     return repr(value) if isinstance(value, int | float) else str(value)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import importlib
+import math
 import re
 from collections.abc import Callable, Sequence
 from decimal import Decimal
@@ -22,6 +23,7 @@ from planc_runtime.clients.sql_rollback_analysis import (
     read_atomicity,
 )
 from planc_runtime.interfaces.sql_row import HexBytes
+from planc_vocabulary.decimals import LongNumber, parse_decimal, plain_number
 from planc_vocabulary.sql_errors import (
     MYSQL_REJECTED,
     ROLLED_BACK,
@@ -132,7 +134,8 @@ class Driver:
         query, before = "?".join(pieces), self._total_changes()
         cursor, executed = None, False
         try:
-            text, bound = bind_parameters(pieces, values, self._module.paramstyle)
+            exact = [to_parameter(each, self._dialect) for each in values]
+            text, bound = bind_parameters(pieces, exact, self._module.paramstyle)
             cursor = self._connection.cursor()
             cursor.execute(text, *bound)
             executed = True
@@ -332,13 +335,28 @@ def codes_of(error: Exception) -> list[str]:
     return [code for code in codes if code and isinstance(code, str)]
 
 
+def to_parameter(value: Any, dialect: Dialect) -> Any:
+    """Send a number as a decimal, because a server calculates inexactly with a float."""
+    if isinstance(value, list):
+        return [to_parameter(each, dialect) for each in value]
+    if not isinstance(value, float) or not math.isfinite(value):
+        return value
+    is_long = isinstance(value, LongNumber) and not value.is_endless
+    if dialect is Dialect.SQLITE:
+        # It has no decimals. A column of numbers converts the digits, and one of text keeps them.
+        return repr(value) if is_long else float(value)
+    return Decimal(repr(value)) if is_long or dialect is not Dialect.OTHER else float(value)
+
+
 def to_plan_value(value: Any) -> Any:
     """Convert a column value to one of the plan language's types."""
     match value:
-        case None | bool() | int() | float() | str():
+        case None | bool() | int() | str():
             return value
+        case float():
+            return parse_decimal(repr(value))
         case Decimal():
-            return int(value) if value == value.to_integral_value() else float(value)
+            return plain_number(value)
         case list() | tuple():
             return [to_plan_value(each) for each in value]
         case dict():

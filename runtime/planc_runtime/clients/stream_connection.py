@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import json
 from collections import deque
 from collections.abc import Mapping
 from typing import Any, Generic, TypeVar
@@ -14,6 +13,7 @@ from planc_runtime.clients.http_encoder import InvalidRequest
 from planc_runtime.clients.http_urls import is_url
 from planc_runtime.clients.spec import ClientSpec, Endpoint, HttpRequest, OperationSpec, Scope
 from planc_runtime.clients.tcp_connection import open_connection
+from planc_runtime.interfaces.exact_json import parse_json
 
 MAX_MESSAGE = 64 << 20
 """The largest message in bytes. A larger one ends its connection."""
@@ -105,6 +105,6 @@ def store_cookies(headers: Mapping[str, str], request: HttpRequest, spec: Client
 def message_fields(text: str) -> dict[str, Any]:
     """Return `text` and `json` of a message. `json` is None if the message is not JSON."""
     try:
-        return {"text": text, "json": json.loads(text)}
+        return {"text": text, "json": parse_json(text)}
     except (ValueError, RecursionError):
         return {"text": text, "json": None}

@@ -7,7 +7,6 @@ that a late response cannot be mistaken for the response to the next request.
 from __future__ import annotations
 
 import asyncio
-import json
 import re
 from contextlib import suppress
 from typing import Any
@@ -32,6 +31,7 @@ from planc_runtime.clients.streams import RESUME, first_message
 from planc_runtime.clients.tcp_connection import host_port
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.exact_json import json_text
 
 _MAX_CONNECTIONS = 16
 """The number of connections that a client keeps, one for each node, path and set of headers."""
@@ -145,7 +145,7 @@ class WebSocketTransport:
 
 def _message_of(request: HttpRequest) -> str | bytes | None:
     if request.has_json or request.body is None:
-        return json.dumps(request.json) if request.has_json else None
+        return json_text(request.json) if request.has_json else None
     return _text_or_binary(request.body)
 
 

@@ -6,14 +6,16 @@ byte and `jq` can extract a column.
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
+from decimal import Decimal
 from typing import Any
 
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.padding_compression import LARGE, restored, shortened
+from planc_runtime.interfaces.exact_json import json_text, parse_json
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.interfaces.text_conversion import bytes_text
+from planc_runtime.interfaces.text_conversion import bytes_text, scalar_text
+from planc_vocabulary.decimals import plain_number
 from planc_vocabulary.format_versions import HISTORY, PADDED
 from planc_vocabulary.operation_semantics import parse_meaning
 
@@ -57,12 +59,12 @@ def encode(operation: Operation) -> str:
         if type(each) is str and len(each) >= LARGE and (short := shortened(values)):
             row |= {**short, "version": PADDED}
             break
-    return json.dumps(row, ensure_ascii=False, separators=(",", ":"), default=_plain)
+    return json_text(row, ensure_ascii=False, separators=(",", ":"), default=_plain)
 
 
 def decode(line: str) -> Operation:
     """Return the operation that a line describes."""
-    row = json.loads(line)
+    row = parse_json(line)
     if not isinstance(row, dict):
         raise ValueError("expected an object")
     return of_row(row)
@@ -105,6 +107,8 @@ def _plain(value: object) -> object:
     """
     if isinstance(value, bytes):
         return bytes_text(value)
+    if isinstance(value, Decimal):
+        return scalar_text(plain_number(value))
     if isinstance(value, (set, frozenset)):
         return sorted(value, key=repr)
     return f"<{type(value).__name__}>"

@@ -18,6 +18,7 @@ from planc_runtime.history.history import History
 from planc_runtime.history.importers import Import, events_in, history_of, is_importable
 from planc_runtime.history.jsonl import of_row
 from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.interfaces.exact_json import parse_json
 from planc_vocabulary.format_versions import HISTORY, PADDED, require_known
 from planc_vocabulary.operation_semantics import parse_meaning
 
@@ -84,7 +85,7 @@ def _texts(lines: Iterable[str]) -> Iterator[str]:
 
 def _read(line: str, number: int) -> tuple[str, Operation]:
     try:
-        row = json.loads(line)
+        row = parse_json(line)
     except (ValueError, RecursionError) as error:
         raise ValueError(f"line {number} is not JSON: {_error_text(error)}") from error
     if not isinstance(row, dict):

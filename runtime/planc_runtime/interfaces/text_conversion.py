@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, Self
 
+from planc_vocabulary.decimals import LongNumber, decimal_text
+
 
 class WrittenNumber:
     """A number that keeps the text of its cell, such as `3.10`. Arithmetic gives a plain one."""
@@ -18,13 +20,21 @@ class WrittenNumber:
     def __deepcopy__(self, _: object) -> Self:
         return self
 
-    def __reduce__(self) -> tuple[type, tuple[Any]]:
+    def __reduce__(self) -> tuple[Any, ...]:
         plain = without_text(self)
-        return type(plain), (plain,)
+        return plain.__reduce__() if isinstance(plain, LongNumber) else (type(plain), (plain,))
 
 
 class WrittenFloat(WrittenNumber, float):
     pass
+
+
+class WrittenLongNumber(WrittenNumber, LongNumber):
+    def __neg__(self) -> Any:
+        return -without_text(self)
+
+    def __abs__(self) -> Any:
+        return abs(without_text(self))
 
 
 class WrittenInteger(WrittenNumber, int):
@@ -33,6 +43,8 @@ class WrittenInteger(WrittenNumber, int):
 
 def without_text(value: Any) -> Any:
     """Return a value for a driver or the user's code, which may accept only the exact type."""
+    if isinstance(value, LongNumber):
+        return float(value) if value.is_endless else LongNumber(value.exact)
     if isinstance(value, WrittenFloat):
         return float(value)
     return int(value) if isinstance(value, WrittenInteger) else value
@@ -46,12 +58,12 @@ def scalar_text(value: float) -> str:
         return "true" if value else "false"
     if isinstance(value, float) and value.is_integer():
         return str(int(value))
-    return str(value)
+    return decimal_text(value) if isinstance(value, float) else str(value)
 
 
 def number_text(value: float) -> str:
     """Format a number for a message, with all the digits that tell it from any other."""
-    return repr(value if isinstance(value, int) else float(value)).removesuffix(".0")
+    return repr(value if isinstance(value, int | LongNumber) else float(value)).removesuffix(".0")
 
 
 def printable(text: str) -> str:

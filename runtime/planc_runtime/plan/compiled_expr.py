@@ -8,13 +8,13 @@ effects.
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from json.encoder import encode_basestring_ascii as quoted
 from typing import Any
 
+from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.plan.cell_texts import CELL_TEXTS
 from planc_runtime.plan.compound_expr import Both, Call, Either, IfElse, Items, Negate, Record, Text
@@ -62,7 +62,7 @@ class ExprCompiler:
     def json(self, literal: Any) -> Callable[[Names], bytes]:
         """Compile a literal that contains expressions into a function that encodes it as JSON."""
         leaves: list[Function] = []
-        pieces = _LEAVES.split(json.dumps(self._marked(literal, leaves)))
+        pieces = _LEAVES.split(json_text(self._marked(literal, leaves)))
         first, *others = pieces
         if not leaves:
             whole = first.encode()
@@ -75,7 +75,7 @@ class ExprCompiler:
             output = first
             for leaf, after in parts:
                 value = leaf(names)
-                output += (quoted(value) if type(value) is str else json.dumps(value)) + after
+                output += (quoted(value) if type(value) is str else json_text(value)) + after
             return output.encode()
 
         return write
@@ -194,7 +194,7 @@ def _single_leaf_encoder(first: str, leaf: Function, after: str) -> Callable[[Na
     def write(names: Names) -> bytes:
         value = leaf(names)
         return (
-            first + (quoted(value) if type(value) is str else json.dumps(value)) + after
+            first + (quoted(value) if type(value) is str else json_text(value)) + after
         ).encode()
 
     return write

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import math
 from collections.abc import Iterator, Mapping
 from decimal import Decimal
@@ -14,6 +13,7 @@ from planc_formats.json_schema.normal_form import DEFINED
 from planc_formats.json_schema.openapi_directions import Direction, for_direction
 from planc_formats.json_schema.regex_matcher import matcher
 from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.exact_json import json_text
 
 if TYPE_CHECKING:
     from planc_runtime.plan.schema_validator import Validator
@@ -110,7 +110,7 @@ def identity(value: Any) -> str:
     if isinstance(value, list | tuple):
         return f"[{','.join(map(identity, value))}]"
     whole = isinstance(value, float) and value.is_integer()
-    return json.dumps(int(value) if whole else value, default=repr)
+    return json_text(int(value) if whole else value, default=repr)
 
 
 def divides(step: float, value: float) -> tuple[bool, bool]:

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-import json
 from typing import Any
 
+from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.interfaces.text_conversion import bytes_text, number_text, scalar_text
 from planc_runtime.plan.nodeset import Each, NodeSet
+from planc_vocabulary.decimals import plain_number
 from planc_vocabulary.phrases import shorten
 
 _LONGEST = 200
@@ -17,7 +18,7 @@ def as_text(value: Any) -> str:
 
     Per-node values, such as URLs, are joined with commas (a,b,c), as programs expect.
     """
-    match value:
+    match value := plain_number(value):
         case str():
             return value
         case None:
@@ -37,7 +38,7 @@ def as_text(value: Any) -> str:
 
 
 def _as_json(value: Any) -> str:
-    return json.dumps(value, ensure_ascii=False, default=_json_default)
+    return json_text(value, ensure_ascii=False, default=_json_default)
 
 
 def _json_default(value: Any) -> str:
@@ -54,7 +55,7 @@ def show(value: Any) -> str:
         case NodeSet():
             text = ", ".join(value.display_names) or "no node"
         case str():
-            text = json.dumps(value, ensure_ascii=False)
+            text = json_text(value, ensure_ascii=False)
         case float():
             text = number_text(value)
         case Each():
@@ -69,4 +70,4 @@ def _visible(text: str) -> str:
     """Escape the characters that look like a space or like nothing, as JSON would."""
     if text.isprintable():
         return text
-    return "".join(each if each.isprintable() else json.dumps(each)[1:-1] for each in text)
+    return "".join(each if each.isprintable() else json_text(each)[1:-1] for each in text)

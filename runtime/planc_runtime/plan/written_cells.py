@@ -5,11 +5,17 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any
 
-from planc_runtime.interfaces.text_conversion import WrittenFloat, WrittenInteger
+from planc_runtime.interfaces.text_conversion import (
+    WrittenFloat,
+    WrittenInteger,
+    WrittenLongNumber,
+    WrittenNumber,
+)
 from planc_runtime.plan.cell_texts import as_typed
 from planc_runtime.plan.expr import NamedValue, cell_texts_of, value_of
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.value_formatting import as_text
+from planc_vocabulary.decimals import LongNumber
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -26,7 +32,11 @@ def cell(value: float, text: str) -> Any:
     """Return a number or a Boolean that becomes `text` in a string: `cell(3.1, "3.10")`."""
     if isinstance(value, bool):
         return WrittenValue(value, text, texts=text)
-    number = WrittenInteger(value) if isinstance(value, int) else WrittenFloat(value)
+    number: WrittenNumber
+    if isinstance(value, LongNumber):
+        number = WrittenLongNumber(value.exact)
+    else:
+        number = WrittenInteger(value) if isinstance(value, int) else WrittenFloat(value)
     number.text = text
     return number
 

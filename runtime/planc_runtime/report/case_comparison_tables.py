@@ -6,7 +6,6 @@ times (`--repeat 20`), the row shows the median and the range.
 
 from __future__ import annotations
 
-import json
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
@@ -18,6 +17,7 @@ from typing import Any
 from pydantic import Field
 
 from planc_runtime.history.verdict import Result
+from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.interfaces.text_conversion import scalar_text
 from planc_runtime.interfaces.unit_formatting import show, show_literal
 from planc_runtime.report.model import WORST_FIRST, PlanReport, ScenarioReport
@@ -169,7 +169,7 @@ def _function(summary: ScenarioSummary) -> str:
 def _table(scenarios: Sequence[ScenarioReport]) -> Table | None:
     cases: dict[str, list[ScenarioReport]] = {}
     for each in scenarios:
-        cases.setdefault(json.dumps(each.summary.params, default=str), []).append(each)
+        cases.setdefault(json_text(each.summary.params, default=str), []).append(each)
     measures: dict[_Key, Measure] = {}
     for each in scenarios:
         for key, expectation in _numbered(each.summary.expectations):
@@ -284,7 +284,7 @@ def _value(value: Any, unit: str) -> str:
             amount = unit and not isinstance(value, bool)
             return show_literal(value, unit) if amount else scalar_text(value)
         case _:
-            return shorten(json.dumps(value, ensure_ascii=False, default=str), MAX_LENGTH)
+            return shorten(json_text(value, ensure_ascii=False, default=str), MAX_LENGTH)
 
 
 def _cell(cell: Measured, unit: str) -> Shown:

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-import json
 import math
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+
+from planc_runtime.interfaces.exact_json import parse_json
 
 
 def read_records(path: Path, time: str) -> Iterator[dict[str, Any]]:
@@ -18,7 +19,7 @@ def read_records(path: Path, time: str) -> Iterator[dict[str, Any]]:
     with file:
         for line in file:
             try:
-                record = json.loads(line)
+                record = parse_json(line)
                 if isinstance(record, dict) and math.isfinite(float(record[time])):
                     yield record
             except (KeyError, TypeError, ValueError):

@@ -8,7 +8,6 @@ operations, so they do not depend on the sample.
 
 from __future__ import annotations
 
-import json
 import math
 from array import array
 from collections.abc import Collection, Sequence
@@ -17,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from planc_runtime.history.operation_kinds import FLOW, FLOW_PROCESS, KIND
+from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.report.jsonl_reader import read_records
 from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.phrases import shorten
@@ -138,7 +138,7 @@ def _answer(row: dict[str, Any]) -> str:
 def _shown(value: Any) -> str:
     if value is None:
         return "nothing"
-    text = value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+    text = value if isinstance(value, str) else json_text(value, ensure_ascii=False)
     return shorten(text, MAX_LENGTH)
 
 

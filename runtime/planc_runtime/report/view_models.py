@@ -12,8 +12,6 @@ from urllib.parse import quote
 from planc_runtime.history.verdict import Result
 from planc_runtime.report import (
     annotated_source,
-    counterexample_diagram,
-    cycle_diagram,
     metric_chart,
 )
 from planc_runtime.report.case_comparison_tables import Table, tables
@@ -43,6 +41,7 @@ from planc_runtime.results.summary import (
 from planc_vocabulary.output_terms import explain_terms
 
 if TYPE_CHECKING:
+    from planc_runtime.report import counterexample_diagram, cycle_diagram
     from planc_runtime.report.conflict_diagram import Conflict
 
 MAX_PICTURES = 12
@@ -258,6 +257,8 @@ def _counterexample(
     evidence = expectation.data.get("evidence")
     if not isinstance(evidence, dict):
         return CounterexampleView(expectation, None, None)
+    from planc_runtime.report import counterexample_diagram, cycle_diagram
+
     graph = cycle_diagram.draw(evidence)
     bars = None if graph else counterexample_diagram.draw(evidence, summary.faults)
     return CounterexampleView(expectation, bars, graph)

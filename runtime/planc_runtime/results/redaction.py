@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import contextlib
 import gzip
-import json
 import mmap
 import os
 import re
@@ -21,6 +20,7 @@ from pathlib import Path
 from typing import Any
 
 from planc_host.atomic_files import editing_copy
+from planc_runtime.interfaces.exact_json import json_text, parse_json
 from planc_runtime.results.secret_search import SecretSearch
 
 _HISTORY = "history.jsonl"
@@ -147,7 +147,7 @@ class Redactor:
         records = content.splitlines() if path.suffix == ".jsonl" else [content]
         mask = _numbered_stars(content) if path.name == _HISTORY else _stars
         lines = [
-            json.dumps(self.data(json.loads(each), mask)).encode()
+            json_text(self.data(parse_json(each), mask)).encode()
             if self._search.is_in(each)
             else each
             for each in records

@@ -49,7 +49,6 @@ scenario: expect n1.metrics.requests_total > 0 => expect metric(n1, "requests_to
 scenario: expect length(found) == 1 => expect count(found) == 1
 scenario: expect found.id == 1, "it is the first" => expect found.id == 1 # it is the first
 scenario: expect found.headers.Retry-After == "1" => expect found.headers["Retry-After"] == "1"
-scenario: expect call shop.show(1) has body.id == 1 => expect call shop.show(1) has json.id == 1
 scenario: expect call shop.show(1) fails on n1 => expect call shop.show(1) on n1 fails
 scenario: expect shop.show(1) has code == 404 => expect call shop.show(1) has code == 404
 scenario: shop.drop(1) => call shop.drop(1)
@@ -79,6 +78,7 @@ mock: GET "/a" returns 200 { a: 1 } => GET "/a" -> 200 json { a: 1 }
 mock: GET "/a" -> 503, 503, 200 delay 1s => GET "/a" -> 503 then 503 then 200 after 1s
 """
 HELPS = """
+scenario: expect call shop.show(1) has body.id == 1 => the body of the response is `json`
 scenario: expect call shop.show(1) has name == "a" => write `value.name`
 scenario: expect call shop.drop(1) has value == 1 => only an operation with `returns`
 scenario: expect shop.show(1).id == 1 => after `let NAME =`

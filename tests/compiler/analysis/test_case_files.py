@@ -125,7 +125,7 @@ MISTAKES = {
     "does not end with one": ("csv", b'a,b\n1,"x\n2,y\n', 2),
     "`a` occurs twice": ("csv", b"a,a\n1,2\n", 1),
     "repeats the header": ("csv", b"a,b\n1,2\na,b\n", 3),
-    "`1,5` in the column `b` is ambiguous": ("csv", b"a;b\n1;1,5\n", 2),
+    "`1,5` in the column `b` is ambiguous": ("csv", b"a;b\n1;1,5\n2;2.5\n", 2),
     "`1.200` in the column `b` is ambiguous": ("csv", b"a;b\n1;950\n1;1.200\n", 3),
     "too large": ("json", b'[{"a": 1e999}]', 1),
     "cannot be that of a variable": ("csv", b"pen,1\ncup,2\n", 1),

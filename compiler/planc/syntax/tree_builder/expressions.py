@@ -12,6 +12,7 @@ from planc.syntax import nodes as n
 from planc.syntax.string_scanner import scan_string, unescape
 from planc.syntax.tree_builder.base import BuilderBase, Children, plain_text
 from planc.syntax.tree_builder.plain_rules import node, node_with_items, sequence
+from planc_vocabulary.decimals import parse_decimal
 from planc_vocabulary.units import UNIT_MISSPELLINGS, UNITS
 
 
@@ -54,7 +55,7 @@ class Expressions(BuilderBase):
                 "PLC0132", span, "the number has too many digits", label="more than 40 digits"
             )
             written = "0"
-        return n.Number(span, float(written) if "." in written else int(written))
+        return n.Number(span, parse_decimal(written) if "." in written else int(written))
 
     def quantity(self, span: Span, children: Children) -> n.Quantity:
         written: str = children[0]
@@ -63,7 +64,7 @@ class Expressions(BuilderBase):
         if unit not in UNITS:
             unit = self._unknown_unit(span, number, unit)
         number = number.replace("_", "")[:40]
-        return n.Quantity(span, float(number) if "." in number else int(number), unit)
+        return n.Quantity(span, parse_decimal(number) if "." in number else int(number), unit)
 
     def _unknown_unit(self, span: Span, number: str, unit: str) -> str:
         suggestion = UNIT_MISSPELLINGS.get(unit) or UNIT_MISSPELLINGS.get(unit.lower())

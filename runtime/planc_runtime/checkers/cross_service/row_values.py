@@ -7,13 +7,13 @@ and "1.10" stay different.
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Hashable, Iterable, Mapping
 from datetime import UTC, datetime
 from decimal import Decimal
 from typing import Any
 
+from planc_runtime.interfaces.exact_json import parse_json
 from planc_runtime.interfaces.sql_row import HexBytes
 
 Path = tuple[str, ...]
@@ -72,7 +72,7 @@ def as_record(row: Any) -> Any:
     """Decode a string that holds a JSON record, as a cache or a queue stores it."""
     if isinstance(row, str) and row.startswith("{"):
         try:
-            return json.loads(row)
+            return parse_json(row)
         except (ValueError, RecursionError):
             pass
     return row

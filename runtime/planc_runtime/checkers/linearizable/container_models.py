@@ -4,12 +4,14 @@ linearizability checking.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Hashable, Sequence
 from typing import Any, ClassVar
 
 from planc_runtime.checkers.linearizable.call_record import Call, make_call
 from planc_runtime.checkers.linearizable.models import ILLEGAL, NamedModel, Verb
 from planc_runtime.history.operation import Operation
+from planc_vocabulary.decimals import LongNumber, fraction_of, parse_decimal
 from planc_vocabulary.operation_verbs import VERBS
 
 
@@ -179,6 +181,23 @@ class Counter(NamedModel):
         return after if not has_value or number(call.value) == after else ILLEGAL
 
 
+class Amount(LongNumber):
+    """A fraction whose sums are exact, so that a checker can use `+` and `-` on any amount."""
+
+    def __add__(self, other: float) -> float:
+        if isinstance(other, float) and not math.isfinite(other):
+            return other
+        return Amount(self.exact + fraction_of(other))
+
+    __radd__ = __add__
+
+    def __sub__(self, other: float) -> float:
+        return self + -other
+
+    def __rsub__(self, other: float) -> float:
+        return -self + other
+
+
 def number(value: Hashable) -> float:
     """Convert a canonical value to a number. None is zero, and a non-numeric value is NaN."""
     if value is None:
@@ -188,9 +207,10 @@ def number(value: Hashable) -> float:
     except ValueError:
         pass
     try:
-        return float(str(value))
+        found = parse_decimal(str(value))
     except ValueError:
         return float("nan")
+    return Amount(fraction_of(found)) if math.isfinite(found) else found
 
 
 class Queue(NamedModel):

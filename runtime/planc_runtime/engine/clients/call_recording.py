@@ -12,7 +12,6 @@ import re
 from collections.abc import Awaitable, Sequence
 from typing import Any
 
-from planc_runtime.clients.redis_protocol import text_of
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import CallHistory, OperationLog
@@ -92,6 +91,8 @@ async def record_call(
     ):
         return await call
     if client.over == "redis":
+        from planc_runtime.clients.redis_protocol import text_of
+
         # Bytes are recorded in the form in which a read returns them, so that they compare equal.
         args = [text_of(each) if isinstance(each, bytes) else each for each in args]
     meaning = client.operations[name].meaning

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable
 from typing import Any
 
@@ -10,6 +9,7 @@ from planc_runtime.clients import spec as clients
 from planc_runtime.clients.dialogue import DialogueSpec, Send, Wait
 from planc_runtime.engine.nodes.template_rendering import plain, render_template
 from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.plan.compiled_expr import compile_expr
 from planc_runtime.plan.dialogues import DialogueStep
 from planc_runtime.plan.entities import Operation
@@ -44,7 +44,7 @@ def _message(step: DialogueStep, scope: Scope) -> Callable[[clients.Scope], str]
         try:
             if step.json is NOTHING:
                 return render_template(step.body, inner)
-            return json.dumps(plain(step.json, inner))
+            return json_text(plain(step.json, inner))
         except (LookupError, TypeError, ValueError, ArithmeticError) as problem:
             # Without this message the server would drop the client, which would look like a loss.
             error = CannotRun(

@@ -7,7 +7,6 @@ from collections.abc import Callable
 from typing import Any
 
 from planc_runtime.clients import spec
-from planc_runtime.clients.redis_protocol import bulk_string
 from planc_runtime.clients.spec import Arguments, HttpRequest, HttpTemplate
 from planc_runtime.engine.nodes.template_rendering import render_template
 from planc_runtime.plan.compiled_expr import ExprCompiler, Names, NotCompilable, compile_expr
@@ -94,6 +93,8 @@ def redis_encoder(
     action: Redis, parameters: tuple[str, ...]
 ) -> Callable[[Arguments], bytes] | None:
     """Return an encoder for a Redis command, or None if its expressions cannot be compiled."""
+    from planc_runtime.clients.redis_protocol import bulk_string
+
     pieces: list[bytes | Callable[[Arguments], Any]] = [b"*%d\r\n" % len(action.words)]
     compiler = ExprCompiler.of_arguments(parameters)
     try:

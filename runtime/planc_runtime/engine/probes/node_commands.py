@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import glob
 import itertools
-import json
 import os
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
@@ -22,6 +21,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.backend import CanExec, ControlsWriteBack, HostCommand, World
+from planc_runtime.interfaces.exact_json import parse_json
 from planc_runtime.interfaces.node_commands import MAX_OUTPUT, NodeCommand, RunsInNodes, Unmeasured
 from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.requests import Command
@@ -36,7 +36,7 @@ _numbers = itertools.count(1)
 def probe_fields(result: dict[str, Any]) -> dict[str, Any]:
     """Return the result of a probe's command, whose output is also its `text` and its `json`."""
     try:
-        parsed = json.loads(result["output"])
+        parsed = parse_json(result["output"])
     except (ValueError, RecursionError):
         parsed = None
     return {**result, "text": result["output"], "json": parsed}

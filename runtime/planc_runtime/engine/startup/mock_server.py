@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import json
 import socket
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
@@ -37,6 +36,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.target_resolver import drawn
 from planc_runtime.interfaces.backend import FaultHandle
+from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.plan.entities import Forwarding, Mock, MockReply, MockRoute
@@ -314,7 +314,7 @@ def rendered(reply: MockReply, scope: Scope) -> tuple[int, dict[str, str], bytes
     status = int(value_of(reply.status, scope))
     if reply.json is not None:
         headers.setdefault("content-type", "application/json")
-        body = json.dumps(plain(reply.json, scope), ensure_ascii=False).encode()
+        body = json_text(plain(reply.json, scope), ensure_ascii=False).encode()
         return status, headers, body
     headers.setdefault("content-type", "text/plain; charset=utf-8")
     return (

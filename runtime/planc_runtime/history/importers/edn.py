@@ -11,6 +11,8 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
+from planc_vocabulary.decimals import parse_decimal
+
 _TOKEN = re.compile(
     r"""(?:[\s,]+|;[^\n]*)*+
     (?: (?P<open> \#\{ | [\[({] )
@@ -101,7 +103,7 @@ def _atom(token: str) -> Any:
         return token
     if number["whole"] is not None:
         return int(token.rstrip("N"))
-    return float(token.rstrip("M"))
+    return parse_decimal(token.rstrip("M"))
 
 
 def _unescaped(quoted: str) -> str:

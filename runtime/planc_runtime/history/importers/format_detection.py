@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Iterator
 from typing import Any
 
 from planc_runtime.history.importers.edn import forms
 from planc_runtime.history.importers.event_pairing import TYPES, Event, name_of
+from planc_runtime.interfaces.exact_json import DECODER
 
 _LOG_LINE = re.compile(
     r"^(?:.*?\s)??:?(?P<process>\d+|nemesis)\s+:(?P<type>invoke|ok|fail|info)\s+:(?P<f>\S+)"
@@ -40,7 +40,7 @@ def _is_json(stripped: str) -> bool:
     if not re.match(r'(\[\s*)?\{\s*"', stripped):
         return False
     try:
-        row, _ = json.JSONDecoder().raw_decode(stripped, stripped.index("{"))
+        row, _ = DECODER.raw_decode(stripped, stripped.index("{"))
     except ValueError:
         return False
     return "type" in row and "outcome" not in row
@@ -55,7 +55,7 @@ def _is_log(stripped: str) -> bool:
 
 
 def _json(text: str) -> Iterator[Any]:
-    decoder, position = json.JSONDecoder(), 0
+    decoder, position = DECODER, 0
     while (position := _WHITESPACE.match(text, position).end()) < len(text):  # type: ignore[union-attr]
         element, position = decoder.raw_decode(text, position)
         yield element

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Hashable, Iterator
 from typing import Any
 from urllib.parse import unquote
 
 from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.interfaces.exact_json import parse_json
 
 PATH = "path:"
 """The prefix of the key of an `http` step. The key of a call is the repr of its argument."""
@@ -29,7 +29,7 @@ def _in_path(key: str, path: str) -> bool:
 def body_values(text: str) -> frozenset[Hashable]:
     """Return the body of an HTTP response and, if it is JSON, every value inside it."""
     try:
-        return frozenset({text.strip(), *nested_values(json.loads(text))})
+        return frozenset({text.strip(), *nested_values(parse_json(text))})
     except (ValueError, RecursionError):
         return frozenset({text.strip()})
 
