@@ -90,7 +90,8 @@ BANDWIDTH = Limit("the bandwidth", 1e14, "`links ... rate`, `limit links`",
 MEMORY = Limit("the memory size", 2**50, "`limit memory`; `recheck --memory`",
                "use a smaller size", "size")
 FLIPPED_BITS = Limit("the number of flipped bits", 10_000_000, "`flip N bits`", "flip fewer bits")
-REPEATS = Limit("the number of repetitions", 10_000_000, "`repeat N times`, `explore for N steps`",
+REPEATS = Limit("the number of repetitions", 10_000_000,
+                "`repeat N times`, `explore for N steps`; ranges and comprehensions",
                 "repeat less often, or use a workload to send many requests")
 CONCURRENT_ROUNDS = Limit("the number of concurrent rounds", 10_000,
                           "`repeat N times together`, `for ... together`",
@@ -108,11 +109,11 @@ CASES = Limit("the number of tests of the scenario", 100_000,
 TESTS = Limit("the number of tests of the plan", 1_000_000, "all scenarios of a plan",
               "split the plan, or loop inside the scenarios")
 CONSTANT_SIZE = Limit("the size of the value", 2**24,
-                      "`let`, `set`: characters and items, with all names expanded",
+                      "`let`, `set`, comprehensions: characters and items, with all names expanded",
                       "build large data in Python, or use `values size`")
 VALUE_DEPTH = Limit("the depth of the value", 200, "`set`: lists and records inside each other",
                     "to append to a list, write `set xs = xs + [x]`")
-DIGITS = Limit("the number of digits", 4_000, "`set`: a whole number",
+DIGITS = Limit("the number of digits", 4_000, "`set`, `**`: a whole number",
                "calculate with such numbers in Python")
 RUNS = Limit("the number of runs", 100_000, "`--repeat`, `repeat` in planc.yaml",
              "use fewer runs")

@@ -13,6 +13,12 @@ from typing import TYPE_CHECKING, Any, ClassVar, dataclass_transform
 from planc.source.span import Span
 
 
+def _first_initialization(node: Any, /, *arguments: Any, **named: Any) -> None:
+    kind = type(node)
+    kind.__init__ = _initializer(kind)
+    kind.__init__(node, *arguments, **named)
+
+
 @dataclass_transform(frozen_default=True)
 class NodeType(type):
     """Metaclass that derives slots, `__match_args__` and defaults from the annotations."""
@@ -32,6 +38,8 @@ class NodeType(type):
         inherited = bases[0] if bases else None
         namespace["__match_args__"] = (*getattr(inherited, "__match_args__", ()), *own_fields)
         namespace["_defaults"] = {**getattr(inherited, "_defaults", {}), **defaults}
+        # A subclass must not inherit the initializer that was compiled for the fields of its base.
+        namespace["__init__"] = _first_initialization
         return super().__new__(mcs, name, bases, namespace)
 
 
@@ -47,12 +55,6 @@ class Node(metaclass=NodeType):
         __match_args__: ClassVar[tuple[str, ...]]
         __slots__: ClassVar[tuple[str, ...]]
         _defaults: ClassVar[dict[str, Any]]
-    else:
-
-        def __init__(self, *arguments: Any, **named: Any) -> None:
-            kind = type(self)
-            kind.__init__ = _initializer(kind)
-            kind.__init__(self, *arguments, **named)
 
     def _content(self) -> tuple[Any, ...]:
         return tuple(

@@ -176,6 +176,7 @@ class FaultInjector:
         """On a timeline, a needless poll would let the requests finish that a fault should meet."""
         since = math.inf if self._spawn is None else self._last_action_end
         await self._context.refresh(action, since=since)
+        await self._context.fetch(action)
 
     async def _perform(self, action: Action, entry: Entry) -> None:
         complete = partial(self._pending.complete, entry)
@@ -332,6 +333,7 @@ class FaultInjector:
 
     async def _repeat_times(self, action: Repeat, entry: Entry) -> None:
         await self._context.refresh(action.times)
+        await self._context.fetch(action.times)
         times = check_limit(limits.REPEATS, int(value_of(action.times, self._context.scope())))
         if action.together:
             await self._loop_together(entry, range(times), lambda _: action.actions)

@@ -158,6 +158,9 @@ class Evaluator(Protocol):
     async def refresh(self, *things: Any, since: float = ...) -> None:
         """Poll the nodes whose status or role some expressions or faults read."""
 
+    async def fetch(self, *things: Any) -> None:
+        """Read the metrics and call the Python functions in some expressions or faults."""
+
     def scope(self, rng: Random | None = None, taken: Sequence[NodeView] = ()) -> Scope: ...
 
 

@@ -237,27 +237,35 @@ class SortedBy(Expr):
 
     records: Any
     by: str
+    reverse: Any = False
 
     def value(self, scope: Scope) -> Records:
         records = value_of(self.records, scope)
         if not isinstance(records, list | tuple):
             raise WrongType(f"`{self.describe()}` needs a list, but got {show(records)}")
+        reverse = bool(value_of(self.reverse, scope))
         try:
-            return Records(sorted(records, key=lambda each: field_of(each, self.by)))
+            ordered = sorted(records, key=lambda each: field_of(each, self.by), reverse=reverse)
         except TypeError:
             values = show([field_of(each, self.by) for each in records])
             raise WrongType(f"`{self.describe()}` cannot order the values {values}") from None
+        return Records(ordered)
 
     def describe(self) -> str:
-        return f"sorted({describe(self.records)} by {self.by})"
+        reverse = "" if self.reverse is False else f", reverse = {describe(self.reverse)}"
+        return f"sorted({describe(self.records)}{reverse} by {self.by})"
 
     def parts(self) -> Iterable[Expr]:
-        return only_expressions(self.records)
+        return only_expressions(self.records, self.reverse)
 
 
-def sorted_(x: Any, by: str | None = None) -> Expr:
+def _sorted(values: Any, reverse: Any = False) -> list[Any]:
+    return sorted(values, reverse=reverse)
+
+
+def sorted_(x: Any, *reverse: Any, by: str | None = None) -> Expr:
     """Return the values in order, or the records in the order of a field."""
-    return Call("sorted", sorted, (x,)) if by is None else SortedBy(x, by)
+    return Call("sorted", _sorted, (x, *reverse)) if by is None else SortedBy(x, by, *reverse)
 
 
 def str_(x: Any) -> Expr:

@@ -11,7 +11,15 @@ from typing import Any, Literal
 
 from planc_runtime.interfaces.exchange import Quote
 from planc_runtime.plan.actions import Action, Step
-from planc_runtime.plan.expr import AsyncExpr, Binary, Expr, Var, describe, only_expressions
+from planc_runtime.plan.expr import (
+    AsyncExpr,
+    Binary,
+    Expr,
+    Var,
+    describe,
+    only_expressions,
+    prefetch,
+)
 from planc_runtime.plan.scope import Missing, NotObserved, Scope
 from planc_runtime.plan.truth import is_true
 
@@ -55,6 +63,12 @@ class CallCondition(AsyncExpr):
     @property
     def query(self) -> tuple[str, tuple[Any, ...]]:
         return "ending", (self.step,)
+
+    async def prefetch(self, scope: Scope) -> None:
+        """Send the call first, because a function after `has` may need its response."""
+        outcome = scope.readings[id(self)] = await self.read(scope)
+        if isinstance(outcome, CallOutcome):
+            await prefetch(self.has, self._inside(scope, outcome))
 
     def value(self, scope: Scope) -> bool:
         outcome = self._outcome(scope)

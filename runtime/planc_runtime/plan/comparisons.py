@@ -37,6 +37,13 @@ class Range:
     low: float
     high: float
 
+    def whole_numbers(self) -> range | None:
+        """Return the numbers from one end to the other, or None unless both are whole."""
+        ends = (self.low, self.high)
+        if all(isinstance(end, int | float) and end % 1 == 0 for end in ends):
+            return range(int(self.low), int(self.high) + 1)
+        return None
+
     def __repr__(self) -> str:
         return f"{show(self.low)}..{show(self.high)}"
 
@@ -93,6 +100,12 @@ def equal(left: Any, right: Any) -> bool:
     if type(left) is type(right) and type(left) in _SCALARS:
         return bool(left == right)
     match left, right:
+        case (Range() as numbers, list() | tuple() as items) | (
+            list() | tuple() as items,
+            Range() as numbers,
+        ) if (whole := numbers.whole_numbers()) is not None:
+            # One more than the list has is enough to tell them apart.
+            return equal(items, list(whole[: len(items) + 1]))
         case (Range(), _) | (_, Range()) if type(left) is not type(right):
             raise _mismatch(left, right)
         case (None, _) | (_, None):
@@ -258,12 +271,31 @@ def _matches(value: Any, pattern: Any) -> bool:
     return value is not None and re.search(pattern, as_text(value)) is not None
 
 
+def _has_affix(test: Callable[[str, str], bool], whole: Any, affix: Any) -> bool:
+    if isinstance(whole, NodeTexts):
+        return _unanimous(_has_affix(test, text, affix) for text in whole)
+    if whole is None:
+        return False
+    if not all(isinstance(each, str | bytes | Number) for each in (whole, affix)):
+        raise _mismatch(whole, affix)
+    return test(as_text(whole), as_text(affix))
+
+
 # --- the operators --------------------------------------------------------------------------------
+
+
+def _leniently(compare: Comparison, left: Any, right: Any) -> bool:
+    try:
+        return compare(left, right)
+    except InvalidComparison:
+        return False
 
 
 def _leniently_equal(left: Any, right: Any) -> bool:
     if isinstance(left, NodeSet) and isinstance(right, NodeSet):
         return equal(left, right)
+    if type(left) is Range or type(right) is Range:
+        return _leniently(equal, left, right)
     return bool(left == right)
 
 
@@ -290,10 +322,15 @@ _ORDERS: Mapping[str, Comparison] = {
     ">": operator.gt,
     ">=": operator.ge,
 }
+_AFFIXES: Mapping[str, Comparison] = {
+    "starts with": partial(_has_affix, str.startswith),
+    "ends with": partial(_has_affix, str.endswith),
+}
 STRICT: Mapping[str, Comparison] = {
     "==": equal,
     "!=": lambda left, right: not equal(left, right),
     **{symbol: partial(_ordered, compare) for symbol, compare in _ORDERS.items()},
+    **_AFFIXES,
     "in": _is_in,
     "contains": _contains,
     "matches": _matches,
@@ -303,6 +340,7 @@ LENIENT: Mapping[str, Comparison] = {
     "==": _leniently_equal,
     "!=": lambda left, right: not _leniently_equal(left, right),
     **_ORDERS,
+    **{symbol: partial(_leniently, test) for symbol, test in _AFFIXES.items()},
     "in": _is_leniently_in,
     "contains": _leniently_contains,
     "matches": _matches,

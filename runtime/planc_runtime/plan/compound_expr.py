@@ -4,19 +4,24 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
+from itertools import pairwise
+from typing import Any, ClassVar
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.cell_texts import as_typed, texts_at
 from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.expr import (
+    AsyncExpr,
     Binary,
     Binding,
     Expr,
+    NamedValue,
     cell_texts_of,
     describe,
     only_expressions,
     operand,
+    prefetch,
+    subexpressions,
     value_of,
 )
 from planc_runtime.plan.nodeset import flat
@@ -25,6 +30,7 @@ from planc_runtime.plan.scope import (
     Incomparable,
     Missing,
     NoColumn,
+    NodeDown,
     Scope,
     WrongItems,
 )
@@ -67,15 +73,65 @@ class Text(Expr):
         return only_expressions(*self.pieces)
 
 
+async def _fetch_if(is_needed: Callable[[], bool], part: Any, scope: Scope) -> None:
+    """Fetch an operand. As in Python, a guard before it can keep the user's code from running."""
+    fetched = [each for each in subexpressions(part) if isinstance(each, AsyncExpr)]
+    try:
+        is_skipped = any(each.runs_user_code for each in fetched) and not is_needed()
+    except Missing as missing:
+        is_skipped = not isinstance(missing, NodeDown)
+    if is_skipped:
+        scope.readings.update(dict.fromkeys(map(id, fetched), Missing("it was not needed")))
+    else:
+        await prefetch(part, scope)
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Chain(Expr):
+    """`a < b < c`, in which `b` is evaluated once. The operators stand between the operands."""
+
+    terms: tuple[Any, ...]
+
+    def value(self, scope: Scope) -> bool:
+        operands = (
+            NamedValue(value_of(each, scope), operand(each, Binding.SUM))
+            for each in self.terms[::2]
+        )
+        return all(
+            Binary(symbol.removeprefix("not "), *sides).value(scope) != symbol.startswith("not ")
+            for symbol, sides in zip(self.terms[1::2], pairwise(operands), strict=True)
+        )
+
+    def binding(self) -> Binding:
+        return Binding.COMPARISON
+
+    def describe(self) -> str:
+        terms = enumerate(self.terms)
+        return " ".join(each if at % 2 else operand(each, Binding.SUM) for at, each in terms)
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(*self.terms)
+
+    def witness(self, scope: Scope) -> Iterator[str]:
+        for side in self.parts():
+            yield from side.witness(scope)
+
+
 @dataclass(frozen=True, eq=False, slots=True)
 class Both(Expr):
     """`a and b`, with short-circuit evaluation."""
 
     left: Any
     right: Any
+    deciding: ClassVar[bool] = False
+    """The value of the left side after which the right side is not needed."""
 
     def value(self, scope: Scope) -> bool:
         return not either_is(False, self.left, self.right, scope)
+
+    async def prefetch(self, scope: Scope) -> None:
+        await prefetch(self.left, scope)
+        await _fetch_if(lambda: is_true(self.left, scope) is not self.deciding, self.right, scope)
 
     def binding(self) -> Binding:
         return Binding.AND
@@ -94,6 +150,8 @@ class Both(Expr):
 @dataclass(frozen=True, eq=False, slots=True)
 class Either(Both):
     """`a or b`."""
+
+    deciding = True
 
     def value(self, scope: Scope) -> bool:
         return either_is(True, self.left, self.right, scope)
@@ -158,13 +216,22 @@ class OrNone(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class OrElse(OrNone):
-    """`x or DEFAULT`: evaluates to the default if `x` is missing or none."""
+    """`x or DEFAULT`: evaluates to the default if `x` is missing or none.
+
+    Between two conditions it is the logical `or`, because their types may be known only now.
+    """
 
     default: Any
 
     def value(self, scope: Scope) -> Any:
         found = OrNone.value(self, scope)
+        if found is False and isinstance(self.default, Expr):
+            return self.default.value(scope) is True
         return value_of(self.default, scope) if found is None else found
+
+    async def prefetch(self, scope: Scope) -> None:
+        await prefetch(self.inner, scope)
+        await _fetch_if(lambda: not OrNone.value(self, scope), self.default, scope)
 
     def cell_texts(self, scope: Scope) -> Any:
         if (default := cell_texts_of(self.default, scope)) and OrNone.value(self, scope) is None:
@@ -192,6 +259,11 @@ class IfElse(Expr):
     def value(self, scope: Scope) -> Any:
         holds = is_true(self.condition, scope)
         return value_of(self.then if holds else self.otherwise, scope)
+
+    async def prefetch(self, scope: Scope) -> None:
+        await prefetch(self.condition, scope)
+        await _fetch_if(lambda: is_true(self.condition, scope), self.then, scope)
+        await _fetch_if(lambda: not is_true(self.condition, scope), self.otherwise, scope)
 
     def cell_texts(self, scope: Scope) -> Any:
         then, otherwise = cell_texts_of(self.then, scope), cell_texts_of(self.otherwise, scope)
@@ -330,7 +402,7 @@ class Call(Expr):
     def _apply(self, values: list[Any], scope: Scope) -> Any:
         try:
             return self.function(scope, *values) if self.wants_scope else self.function(*values)
-        except (TypeError, ValueError, KeyError, IndexError) as error:
+        except (TypeError, ValueError, KeyError, IndexError, ArithmeticError) as error:
             if isinstance(error, TypeError) and (kind := self._kind_of_wrong_items(values)):
                 message = f"`{self.describe()}` is not defined for {kind}: {show(values[0])}"
                 raise WrongItems(message, help=_FIXES[kind]) from None
@@ -419,6 +491,26 @@ def contains(whole: Any, part: Any) -> Expr:
 def matches(value: Any, pattern: Any) -> Expr:
     """Build `value matches "regular expression"`."""
     return Binary("matches", value, pattern)
+
+
+def starts_with(whole: Any, prefix: Any) -> Expr:
+    """Build `whole starts with prefix`."""
+    return Binary("starts with", whole, prefix)
+
+
+def ends_with(whole: Any, suffix: Any) -> Expr:
+    """Build `whole ends with suffix`."""
+    return Binary("ends with", whole, suffix)
+
+
+def power(base: Any, exponent: Any) -> Expr:
+    """Build `base ** exponent`."""
+    return Binary("**", base, exponent)
+
+
+def chain(*terms: Any) -> Expr:
+    """Build a chain of comparisons: `chain(1, "<", x, "<", 3)`."""
+    return Chain(terms)
 
 
 def or_none(inner: Any) -> Expr:

@@ -10,13 +10,14 @@ evaluation itself is synchronous.
 
 from __future__ import annotations
 
+import math
 import operator
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from enum import IntEnum, auto
 from functools import partial
-from typing import Any, NoReturn
+from typing import Any, ClassVar, NoReturn
 
 from planc_runtime.errors import PlancError
 from planc_runtime.interfaces.exchange import Quote
@@ -36,7 +37,7 @@ from planc_runtime.plan.scope import (
 from planc_runtime.plan.sourcemap import assigned_name
 from planc_runtime.plan.value_formatting import show
 from planc_runtime.plan.value_range_checks import check_limit
-from planc_vocabulary.limits import CONSTANT_SIZE, VALUE_SIZE
+from planc_vocabulary.limits import CONSTANT_SIZE, DIGITS, VALUE_SIZE
 from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
 
 
@@ -51,6 +52,7 @@ class Binding(IntEnum):
     SUM = auto()
     PRODUCT = auto()
     SIGN = auto()
+    POWER = auto()
     ATOM = auto()
 
 
@@ -74,6 +76,11 @@ class Expr:
     def parts(self) -> Iterable[Expr]:
         """Return the direct subexpressions."""
         return ()
+
+    async def prefetch(self, scope: Scope) -> None:
+        """Fetch every asynchronous subexpression, innermost first, into `scope.readings`."""
+        for part in self.parts():
+            await part.prefetch(scope)
 
     def cell_texts(self, scope: Scope) -> Any:
         """Return the texts of the Boolean cells in the value, as the module `cell_texts` has them.
@@ -126,6 +133,12 @@ class Expr:
     def __truediv__(self, other: Any) -> Expr:
         return Binary("/", self, other)
 
+    def __floordiv__(self, other: Any) -> Expr:
+        return Binary("//", self, other)
+
+    def __mod__(self, other: Any) -> Expr:
+        return Binary("%", self, other)
+
     def __radd__(self, other: Any) -> Expr:
         return Binary("+", other, self)
 
@@ -137,6 +150,12 @@ class Expr:
 
     def __rtruediv__(self, other: Any) -> Expr:
         return Binary("/", other, self)
+
+    def __rfloordiv__(self, other: Any) -> Expr:
+        return Binary("//", other, self)
+
+    def __rmod__(self, other: Any) -> Expr:
+        return Binary("%", other, self)
 
     def __neg__(self) -> Expr:
         return Binary("-", 0, self)
@@ -187,12 +206,10 @@ async def evaluate(thing: Any, scope: Scope) -> Any:
     return thing.value(scope)
 
 
-async def prefetch(expr: Expr, scope: Scope) -> None:
-    """Fetch every asynchronous subexpression, innermost first, into `scope.readings`."""
-    for part in expr.parts():
-        await prefetch(part, scope)
-    if isinstance(expr, AsyncExpr):
-        scope.readings[id(expr)] = await expr.read(scope)
+async def prefetch(thing: Any, scope: Scope) -> None:
+    """Fetch the asynchronous parts of an expression. Any other object has none."""
+    if isinstance(thing, Expr):
+        await thing.prefetch(scope)
 
 
 def subexpressions(thing: Any) -> Iterator[Expr]:
@@ -225,11 +242,16 @@ class AsyncExpr(Expr):
     """An expression whose value is fetched from the running system: `metric(n1, "heap")`."""
 
     __slots__ = ()
+    runs_user_code: ClassVar[bool] = False
 
     @property
     def query(self) -> tuple[str, tuple[Any, ...]]:
         """The kind of value to read from the view, and the unevaluated arguments."""
         raise NotImplementedError
+
+    async def prefetch(self, scope: Scope) -> None:
+        await super().prefetch(scope)
+        scope.readings[id(self)] = await self.read(scope)
 
     async def read(self, scope: Scope) -> Any:
         what, arguments = self.query
@@ -470,14 +492,36 @@ def _multiply(left: Any, right: Any) -> Any:
     return left * right
 
 
+def _remainder(left: Any, right: Any) -> Any:
+    if isinstance(left, str | bytes):
+        raise TypeError("a string inserts a value with braces")
+    return left % right
+
+
+def _power(base: Any, exponent: Any) -> Any:
+    if isinstance(base, int) and isinstance(exponent, int) and base:
+        check_limit(DIGITS, math.ceil(max(exponent, 0) * math.log10(abs(base))))
+    if isinstance(result := base**exponent, complex):
+        raise TypeError("it is no real number")
+    return result
+
+
 BINARY: Mapping[str, Callable[[Any, Any], Any]] = {
     **LENIENT,
     "+": _add,
     "-": operator.sub,
     "*": _multiply,
     "/": operator.truediv,
+    "//": operator.floordiv,
+    "%": _remainder,
+    "**": _power,
 }
 _STRICT_BINARY = {**BINARY, **STRICT}
+_BINDINGS = {
+    **dict.fromkeys(("+", "-"), Binding.SUM),
+    **dict.fromkeys(("*", "/", "//", "%"), Binding.PRODUCT),
+    "**": Binding.POWER,
+}
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -495,7 +539,7 @@ class Binary(Expr):
         except InvalidComparison as error:
             kind = WrongType if isinstance(error, TypeMismatch) else Incomparable
             raise kind(f"`{self.describe()}` {error}") from None
-        except (TypeError, ZeroDivisionError) as error:
+        except (TypeError, ArithmeticError) as error:
             shown = f"{show(left)} {self.symbol} {show(right)}"
             raise Missing(f"{shown} has no value: {error}") from None
 
@@ -515,17 +559,16 @@ class Binary(Expr):
     def binding(self) -> Binding:
         if self.symbol == "-" and isinstance(self.left, int) and self.left == 0:
             return Binding.SIGN
-        if self.symbol in ("+", "-"):
-            return Binding.SUM
-        return Binding.PRODUCT if self.symbol in ("*", "/") else Binding.COMPARISON
+        return _BINDINGS.get(self.symbol, Binding.COMPARISON)
 
     def describe(self) -> str:
         own = self.binding()
         right = operand(self.right, Binding(own + 1))
         if own is Binding.SIGN:
             return f"-{right}"
-        # Arithmetic groups from the left, and comparisons do not group.
-        return f"{operand(self.left, max(own, Binding.SUM))} {self.symbol} {right}"
+        # Arithmetic groups from the left, apart from powers, and comparisons do not group.
+        least = Binding.ATOM if own is Binding.POWER else max(own, Binding.SUM)
+        return f"{operand(self.left, least)} {self.symbol} {right}"
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(self.left, self.right)

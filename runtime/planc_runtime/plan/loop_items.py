@@ -17,13 +17,9 @@ def loop_items(values: Any) -> Sequence[Any]:
     """Return the items of a list, single nodes, or the numbers of a range with both its ends."""
     if isinstance(values, NodeSet):
         return values.one_by_one()
-    if isinstance(values, Range) and _is_whole(values.low) and _is_whole(values.high):
-        check_limit(limits.REPEATS, max(0, values.high - values.low + 1))
-        return range(int(values.low), int(values.high) + 1)
+    if isinstance(values, Range) and (numbers := values.whole_numbers()) is not None:
+        check_limit(limits.REPEATS, max(0, numbers.stop - numbers.start))
+        return numbers
     if isinstance(values, Iterable):
         return list(values)
     raise Missing(f"`for` needs a list, nodes or a range of whole numbers, not {show(values)}")
-
-
-def _is_whole(end: object) -> bool:
-    return isinstance(end, int | float) and end % 1 == 0

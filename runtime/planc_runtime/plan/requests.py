@@ -105,6 +105,7 @@ class Python(AsyncExpr):
     reference: str
     arguments: tuple[Any, ...] = ()
     location: SourceLocation | None = None
+    runs_user_code = True
 
     @property
     def query(self) -> tuple[str, tuple[Any, ...]]:

@@ -15,9 +15,10 @@ from planc_runtime.plan.actions import Fault, Heal, Step
 from planc_runtime.plan.builtin_functions import CountBy
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.compound_expr import Call
+from planc_runtime.plan.comprehensions import Comprehension
 from planc_runtime.plan.entities import Cluster
 from planc_runtime.plan.expectations import RunExpectation
-from planc_runtime.plan.expr import Expr, Field, NamedValue, Var
+from planc_runtime.plan.expr import Expr, Field, NamedValue, Var, subexpressions
 from planc_runtime.plan.node_targets import ChangedNodes, InRole, NamedNode, OneNode
 from planc_runtime.plan.nodeset import NodeSet, NodeView
 from planc_runtime.plan.requests import Python
@@ -37,15 +38,26 @@ def status_reads(thing: Any, scope: Scope) -> Iterator[StatusRead]:
             return  # It waits for the poll that shows a change, which must not come before it.
         case InRole() | CountBy() | ChangedNodes() | Python():
             yield from (StatusRead(node, False) for node in named_nodes(thing, scope))
-        case Field(key=str("status" | "role")) | Call(name="role"):
+        case Expr() if _reads_status(thing):
             is_required = not _has(InRole, thing)
             yield from (StatusRead(node, is_required) for node in named_nodes(thing, scope))
+        case Comprehension() if any(map(_reads_status, subexpressions(thing))):
+            # An item may be any node that the loops name.
+            yield from (StatusRead(node, False) for node in named_nodes(thing, scope))
+            yield from status_reads(tuple(thing.parts()), scope)
         case NamedValue():
             # Its data may be large, and holds no expressions.
             yield from status_reads(tuple(thing.parts()), scope)
         case _:
             for part in parts_of(thing):
                 yield from status_reads(part, scope)
+
+
+def _reads_status(expr: Expr) -> bool:
+    match expr:
+        case Field(key=str("status" | "role")) | Call(name="role"):
+            return True
+    return False
 
 
 def _has(kind: type[Expr], thing: Any) -> bool:

@@ -34,10 +34,15 @@ class GrowthCheck:
         items = value if isinstance(value, list) else []
         earlier = self._items
         if 0 < len(earlier) <= len(items) and all(map(operator.is_, earlier, items)):
-            size = self._size - 1 + _measure(items[len(earlier) :], {}, 0)[0]
+            size = self._size - 1 + size_of(items[len(earlier) :])
         else:
-            size = _measure(value, {}, 0)[0]
+            size = size_of(value)
         self._items, self._size = items, check_limit(CONSTANT_SIZE, size)
+
+
+def size_of(value: Any) -> int:
+    """Return the characters and items of a value. Raises CannotRun if it is too deep."""
+    return _measure(value, {}, 0)[0]
 
 
 def _measure(value: Any, known: dict[int, tuple[int, int]], level: int) -> tuple[int, int]:

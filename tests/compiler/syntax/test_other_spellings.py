@@ -137,6 +137,8 @@ def test_a_line_that_needs_a_guess_stays_an_error(line):
 
 def test_strings_and_comments_are_left_alone():
     kept = ('"""\nsleep 1s\n"""', '"{{ kill n1 }} is between 1 and 2 and"', "# { sleep 1s }")
+    line = f'expect {kept[1]} does not contain "a" {kept[2]}'
+    text = format_source(plan_with(f"mark {kept[0]}\n{line}"))
 
     assert [each for each in kept if each not in text] == []
 

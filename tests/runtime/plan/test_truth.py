@@ -43,6 +43,8 @@ def result(condition: Any) -> bool | str:
 @pytest.mark.parametrize("symbol", ["==", "!=", "<", "<=", ">", ">="])
 def test_no_two_types_can_be_compared(symbol: str) -> None:
     for left, right in permutations(ONE_OF_EACH_TYPE, 2):
+        if symbol in ("==", "!=") and {type(left), type(right)} == {list, Range}:
+            continue  # A range of whole numbers is also the list of them.
         assert result(negate(or_none(Binary(symbol, left, right)))) == ERROR, (left, right)
 
 

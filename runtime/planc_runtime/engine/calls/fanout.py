@@ -40,6 +40,8 @@ class Fanout:
         The requests are concurrent, except for `each of`. Raises StepFailed if the target does not
         exist, such as a leader that is never elected, and Inconclusive if it is an empty set.
         """
+        # The arguments of a `call` are fetched where they are evaluated.
+        await self.context.fetch(step.options, () if step.kind == "call" else step.arguments)
         steps, in_turn = (
             (self._by_url(step), False) if step.kind == "http" else await self._by_node(step)
         )

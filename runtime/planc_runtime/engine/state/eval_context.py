@@ -15,12 +15,17 @@ from typing import Any
 
 from planc_runtime.engine.state.cluster_view import ClusterView, Reader
 from planc_runtime.history.history import History
+from planc_runtime.plan.expr import AsyncExpr, Expr, subexpressions
 from planc_runtime.plan.nodeset import NodeView
 from planc_runtime.plan.scope import LazyRandom, Scope
-from planc_runtime.plan.status_reads import StatusRead, status_reads
+from planc_runtime.plan.status_reads import StatusRead, parts_of, status_reads
 
 STEP_NAMES: ContextVar[Mapping[str, Any]] = ContextVar("planc_names", default=MappingProxyType({}))
 """Additional variables of the steps in the current task, such as `peers` in `after ready`."""
+_FETCHED: ContextVar[tuple[Sequence[Expr], Mapping[int, Any]]] = ContextVar(
+    "planc_fetched", default=((), MappingProxyType({}))
+)
+"""The readings of the current task's last `fetch`, after the expressions whose ids they use."""
 _EARLIER_EXECUTIONS = ContextVar("planc_earlier_executions", default=0)
 
 
@@ -68,6 +73,22 @@ class EvalContext:
             reads = status_reads(things, self.scope())
             await self.poll(reads if patient else (StatusRead(e.node, False) for e in reads), since)
 
+    async def fetch(self, *things: Any) -> None:
+        """Read the metrics and call the Python functions in the operands of a statement.
+
+        The scopes that this task makes afterwards have the results.
+        """
+        if operands := list(_operands_to_fetch(things)):
+            scope = replace(self.scope(), readings={})
+            for each in operands:
+                await each.prefetch(scope)
+            _FETCHED.set((operands, scope.readings))
+
+    async def prepare(self, *things: Any) -> None:
+        """`refresh` and `fetch` operands that are about to be evaluated once."""
+        await self.refresh(*things)
+        await self.fetch(*things)
+
     def scope(
         self,
         rng: Random | None = None,
@@ -77,8 +98,17 @@ class EvalContext:
         """Return the scope for one evaluation, with optional additional variables."""
         names = {"history": self.history, **STEP_NAMES.get(), **names}
         draws = rng or LazyRandom(partial(self.line_rng, "draws"))
-        return Scope(names, self.view, self.now(), draws, tuple(taken), warn=self.warn)
+        readings = dict(_FETCHED.get()[1])
+        return Scope(names, self.view, self.now(), draws, tuple(taken), readings, warn=self.warn)
 
     def with_readers(self, readers: Mapping[str, Reader]) -> EvalContext:
         """Return a context whose expressions can also request these values."""
         return replace(self, view=self.view.with_readers(readers))
+
+
+def _operands_to_fetch(thing: Any) -> Iterator[Expr]:
+    if not isinstance(thing, Expr):
+        for part in parts_of(thing):
+            yield from _operands_to_fetch(part)
+    elif any(isinstance(each, AsyncExpr) for each in subexpressions(thing)):
+        yield thing

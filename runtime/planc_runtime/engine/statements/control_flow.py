@@ -89,7 +89,7 @@ class ControlFlow:
     async def schedule(self, statement: At) -> None:
         if self.timeline is None:
             raise StepFailed("`at` needs a timeline around it: run or over")
-        await self.context.refresh(statement.seconds)
+        await self.context.prepare(statement.seconds)
         self.timeline.schedule(number(statement.seconds, self.context.scope()), statement)
 
     def watch(
@@ -141,7 +141,7 @@ class ControlFlow:
         self, condition: Any, within: Any, location: SourceLocation | None
     ) -> AsyncIterator[int]:
         """Yield until a condition holds. Raises StepFailed if it is false after its time."""
-        await self.context.refresh(within)
+        await self.context.prepare(within)
         seconds = check_limit(limits.TIME_BOUND, number(within, self.context.scope()))
         self.context.allow_time(seconds)
         clock = self.context.now

@@ -234,7 +234,7 @@ class BlockRunner:
         collected = Block(self.context)
         yield collected
         targets = [each.nodes for each in loads if isinstance(each, Workload)]
-        await self.context.refresh(seconds, rate, targets)
+        await self.context.prepare(seconds, rate, targets)
         # `--stretch` lengthens the block, but it scales neither `at` times nor `until` deadlines.
         stretch = self.config.options.stretch if until is None else 1.0
         length = None if seconds is None else number(seconds, self.context.scope()) * stretch

@@ -134,7 +134,7 @@ class StepRunner:
             case "wait_until":
                 await self.wait_until(step.arguments[0], options["within"])
             case "mark":
-                await self._context.refresh(step)
+                await self._context.prepare(step)
                 self.mark(step.arguments[0])
             case "eventually":
                 await self.eventually(
@@ -171,7 +171,7 @@ class StepRunner:
 
     async def wait(self, seconds: Any) -> None:
         rng = self._context.rng("wait", next(self._waits))
-        await self._context.refresh(seconds)
+        await self._context.prepare(seconds)
         length = number(drawn(value_of(seconds, self._context.scope()), rng))
         self._context.allow_time(check_limit(limits.DURATION, length))
         await asyncio.sleep(length)
@@ -250,7 +250,7 @@ class StepRunner:
         )
 
     async def wait_until(self, condition: Any, within: Any) -> None:
-        await self._context.refresh(within)
+        await self._context.prepare(within)
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         self._context.allow_time(seconds)
         self.properties.close_for(condition)
@@ -280,7 +280,7 @@ class StepRunner:
         *,
         in_block: bool = False,
     ) -> None:
-        await self._context.refresh(within)
+        await self._context.prepare(within)
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         self._context.allow_time(seconds)
         statement_text = f"eventually within {seconds:g}s {describe(condition)}"
@@ -310,7 +310,7 @@ class StepRunner:
 
     async def stays(self, location: SourceLocation | None, condition: Any, seconds: Any) -> None:
         await self.starting.wait_for(condition)
-        await self._context.refresh(seconds)
+        await self._context.prepare(seconds)
         length = check_limit(limits.DURATION, number(seconds, self._context.scope()))
         self._context.allow_time(length)
         self.properties.close_for(condition)
