@@ -198,4 +198,6 @@ def rounded(number: Any, digits: int | None = None) -> Any:
     if not isinstance(number, float) or not math.isfinite(number):
         return round(number, digits)
     exact = fraction_of(number)
+    if digits is not None and abs(digits) > MAX_DIGITS:
+        return round(number, digits)
     return round(exact) if digits is None else number_from(round(exact, digits))

@@ -3,15 +3,21 @@
 from __future__ import annotations
 
 import math
-from decimal import Decimal
 from typing import Any
 
 from planc import model as m
+from planc_vocabulary import decimals
 
 LARGEST = 2**63
 """The largest accepted magnitude, which is about that of a 64-bit integer. More is a typing
 error.
 """
+_ARITHMETIC = {
+    "+": decimals.add,
+    "-": decimals.subtract,
+    "*": decimals.multiply,
+    "/": decimals.divide,
+}
 
 
 def is_sane(value: int | float) -> bool:
@@ -54,18 +60,11 @@ def fold(op: str, left: m.Scalar, right: m.Scalar) -> m.Scalar:
 
 
 def _apply_operator(op: str, left: float, right: float) -> int | float | bool:
-    match op:
-        case "+":
-            return _from_decimal(Decimal(str(left)) + Decimal(str(right)), left, right)
-        case "-":
-            return _from_decimal(Decimal(str(left)) - Decimal(str(right)), left, right)
-        case "*":
-            return _from_decimal(Decimal(str(left)) * Decimal(str(right)), left, right)
-        case "/":
-            quotient = left / right
-            is_integer = isinstance(left, int) and isinstance(right, int) and quotient.is_integer()
-            return int(quotient) if is_integer else quotient
-    return _compare(op, left, right)
+    if op not in _ARITHMETIC:
+        return _compare(op, left, right)
+    result: float = _ARITHMETIC[op](left, right)
+    is_integer = isinstance(left, int) and isinstance(right, int) and int(result) == result
+    return int(result) if is_integer else result
 
 
 def _compare(op: str, left: Any, right: Any) -> bool:
@@ -79,8 +78,3 @@ def _compare(op: str, left: Any, right: Any) -> bool:
         case ">=":
             return bool(left >= right)
     raise TypeError(op)
-
-
-def _from_decimal(value: Decimal, left: float, right: float) -> int | float:
-    is_integer = isinstance(left, int) and isinstance(right, int)
-    return int(value) if is_integer else float(value)

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import json
 import re
 from base64 import b64decode, b64encode
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from planc_runtime.interfaces.exact_json import parse_json
 from planc_runtime.interfaces.unit_formatting import show_literal
 from planc_runtime.plan.comparisons import InvalidComparison, NodeTexts, equal
 from planc_runtime.plan.compound_expr import Call, Items, Text
@@ -26,6 +26,7 @@ from planc_runtime.plan.node_targets import AsNodes, nodes_in, with_port
 from planc_runtime.plan.nodeset import Each, NodeSet, NodeView, Records, field_of
 from planc_runtime.plan.scope import COOKIE_JAR, Missing, Scope, WrongType
 from planc_runtime.plan.value_formatting import as_text, show
+from planc_vocabulary.decimals import add, parse_decimal, plain_number, total
 from planc_vocabulary.port_selection import port_number
 
 
@@ -92,7 +93,12 @@ def _decode(value: Any) -> Any:
 
 
 def _to_int(value: Any) -> int:
-    return int(float(value)) if isinstance(value, str) and "." in value else int(value)
+    return int(parse_decimal(value) if isinstance(value, str) and "." in value else value)
+
+
+def _to_float(value: Any) -> float:
+    value = plain_number(value)
+    return parse_decimal(value) if isinstance(value, str) else add(value, 0.0)
 
 
 def _file_text(content: bytes) -> str:
@@ -203,7 +209,7 @@ def count(x: Any, by: str | None = None) -> Expr:
 
 def sum_(x: Any) -> Expr:
     """Add the values of a list."""
-    return Call("sum", sum, (x,))
+    return Call("sum", total, (x,))
 
 
 def min_(*x: Any) -> Expr:
@@ -280,7 +286,7 @@ def int_(x: Any) -> Expr:
 
 def float_(x: Any) -> Expr:
     """Convert a string to a number."""
-    return Call("float", float, (x,))
+    return Call("float", _to_float, (x,))
 
 
 def distinct(x: Any) -> Expr:
@@ -364,7 +370,7 @@ def decode(x: Any) -> Expr:
 
 def json_(x: Any) -> Expr:
     """Parse a JSON string."""
-    return Call("json", json.loads, (x,))
+    return Call("json", parse_json, (x,))
 
 
 def text_of(x: Any) -> Expr:

@@ -17,6 +17,7 @@ from typing import Any
 from planc_runtime.interfaces.http_headers import Headers, with_lower_names
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.value_formatting import as_text, show
+from planc_vocabulary.decimals import plain_number
 
 Comparison = Callable[[Any, Any], bool]
 _SCALARS = frozenset({str, int, float, bool})
@@ -99,6 +100,7 @@ def equal(left: Any, right: Any) -> bool:
     """Return whether two values are equal. Raises InvalidComparison."""
     if type(left) is type(right) and type(left) in _SCALARS:
         return bool(left == right)
+    left, right = plain_number(left), plain_number(right)
     match left, right:
         case (Range() as numbers, list() | tuple() as items) | (
             list() | tuple() as items,
@@ -168,7 +170,7 @@ def _ordered(compare: Comparison, left: Any, right: Any) -> bool:
     if isinstance(left, bool) != isinstance(right, bool):
         raise _mismatch(left, right)
     try:
-        return compare(left, right)
+        return compare(plain_number(left), plain_number(right))
     except TypeError:
         raise _mismatch(left, right) from None
 

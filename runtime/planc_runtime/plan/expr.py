@@ -11,7 +11,6 @@ evaluation itself is synchronous.
 from __future__ import annotations
 
 import math
-import operator
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -37,6 +36,7 @@ from planc_runtime.plan.scope import (
 from planc_runtime.plan.sourcemap import assigned_name
 from planc_runtime.plan.value_formatting import show
 from planc_runtime.plan.value_range_checks import check_limit
+from planc_vocabulary import decimals
 from planc_vocabulary.limits import CONSTANT_SIZE, DIGITS, VALUE_SIZE
 from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
 
@@ -480,7 +480,7 @@ def _add(left: Any, right: Any) -> Any:
     # A plan's Python may return a list as a tuple.
     if isinstance(left, list | tuple) and isinstance(right, list | tuple):
         return [*left, *right]
-    return left + right
+    return decimals.add(left, right)
 
 
 def _multiply(left: Any, right: Any) -> Any:
@@ -489,19 +489,19 @@ def _multiply(left: Any, right: Any) -> Any:
         if isinstance(repeated, str | bytes | list | tuple) and isinstance(count, int):
             limit = VALUE_SIZE if isinstance(repeated, str | bytes) else CONSTANT_SIZE
             check_limit(limit, len(repeated) * max(count, 0))
-    return left * right
+    return decimals.multiply(left, right)
 
 
 def _remainder(left: Any, right: Any) -> Any:
     if isinstance(left, str | bytes):
         raise TypeError("a string inserts a value with braces")
-    return left % right
+    return decimals.remainder(left, right)
 
 
 def _power(base: Any, exponent: Any) -> Any:
     if isinstance(base, int) and isinstance(exponent, int) and base:
         check_limit(DIGITS, math.ceil(max(exponent, 0) * math.log10(abs(base))))
-    if isinstance(result := base**exponent, complex):
+    if isinstance(result := decimals.power(base, exponent), complex):
         raise TypeError("it is no real number")
     return result
 
@@ -509,10 +509,10 @@ def _power(base: Any, exponent: Any) -> Any:
 BINARY: Mapping[str, Callable[[Any, Any], Any]] = {
     **LENIENT,
     "+": _add,
-    "-": operator.sub,
+    "-": decimals.subtract,
     "*": _multiply,
-    "/": operator.truediv,
-    "//": operator.floordiv,
+    "/": decimals.divide,
+    "//": decimals.floor_divide,
     "%": _remainder,
     "**": _power,
 }

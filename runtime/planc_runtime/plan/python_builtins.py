@@ -17,6 +17,7 @@ from planc_runtime.plan.nodeset import Each, NodeSet, flat
 from planc_runtime.plan.scope import Missing, NodeDown, WrongType
 from planc_runtime.plan.value_formatting import as_text
 from planc_runtime.plan.value_range_checks import check_limit
+from planc_vocabulary.decimals import rounded
 from planc_vocabulary.limits import DIGITS, REPEATS, VALUE_SIZE
 
 _CLASSES: Mapping[str, Any] = {"text": str, "list": list | tuple, "record": Mapping}
@@ -38,7 +39,7 @@ def _range(*ends: Any) -> list[int]:
 
 
 def _round(number: Any, digits: Any = None) -> Any:
-    return round(number) if digits is None else round(number, check_limit(DIGITS, digits))
+    return rounded(number, None if digits is None else check_limit(DIGITS, digits))
 
 
 def _enumerate(values: Any, start: Any = 0) -> list[list[Any]]:
