@@ -1,7 +1,7 @@
 """Construction of Lark's LALR(1) parser for the plan grammar.
 
-Lark resolves shift/reduce conflicts silently, but the grammar must have none. This command lists
-them, and a test runs the same check:
+Lark resolves shift/reduce conflicts silently, but the grammar must have none apart from those of
+`operand`. This command lists the others, and a test runs the same check:
 
     python -m planc_grammar.build
 """
@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import argparse
 import logging
+import re
 import sys
 from pathlib import Path
 from typing import Any
@@ -26,6 +27,13 @@ _OPTIONS: dict[str, Any] = {
     "start": ["file", "interpolation"],
     "maybe_placeholders": True,
 }
+_INTENDED_CONFLICT = re.compile(
+    r"terminal (LPAR|LSQB|MINUS): .*<(range|signed|target|soft_name) :"
+    r"|terminal NAME: .*: (CALL|TO)>|terminal TEXT: .*: PYTHON>"
+)
+"""Where two expressions adjoin, a space decides about a bracket or a sign. `call`, `to` and
+`python` are keywords there if what they need follows.
+"""
 
 
 def build_parser() -> Lark:
@@ -40,25 +48,31 @@ def parser_inputs() -> list[str]:
 
 def find_conflicts() -> list[str]:
     """Build the parser and return Lark's messages about shift/reduce conflicts."""
-    collector, level = _ConflictCollector(), logger.level
-    logger.addHandler(collector)
+    collector = _ConflictCollector()
+    level, handlers = logger.level, logger.handlers
+    logger.handlers = [collector]
     logger.setLevel(logging.DEBUG)
     try:
         build_parser()
     finally:
-        logger.removeHandler(collector)
+        logger.handlers = handlers
         logger.setLevel(level)
-    return collector.messages
+    return [each for each in collector.conflicts if not _INTENDED_CONFLICT.search(each)]
 
 
 class _ConflictCollector(logging.Handler):
+    """Joins each message about a conflict with the rules that Lark lists after it."""
+
     def __init__(self) -> None:
         super().__init__(logging.DEBUG)
-        self.messages: list[str] = []
+        self.conflicts: list[str] = []
 
     def emit(self, record: logging.LogRecord) -> None:
-        if "conflict" in record.getMessage() or self.messages:
-            self.messages.append(record.getMessage())
+        message = record.getMessage()
+        if "conflict" in message:
+            self.conflicts.append(message)
+        elif self.conflicts:
+            self.conflicts[-1] += message
 
 
 def main() -> None:

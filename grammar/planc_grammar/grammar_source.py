@@ -26,9 +26,6 @@ _TOKEN = re.compile(r"\{(\w+)\}|([\[\]])|([^\s\[\]{}]+)")
 _RULES = {
     "nodes": "targets",
     "links": "links",
-    "pattern": "text",
-    "outcome": "text",
-    "count": "count",
     "signal": "name",
 }
 _MEASURE_RULE = "\nmeasured: "

@@ -20,6 +20,24 @@ module.exports = grammar({
   // '{' is listed only so that the scanner knows where a block can start.
   externals: $ => [$._newline, $._row, $.quantity, $.percentile, '{', $._error_sentinel],
 
+  // Where two expressions adjoin, a space tells planc whether a bracket or a sign continues the
+  // first. This parser tries both, and keeps the reading with which the line is complete.
+  conflicts: $ => [
+    [$.exec_call, $.soft_name],
+    [$.python_call, $.soft_name],
+    [$.client_token, $.soft_name],
+    [$._range, $._binary_sum],
+    [$._signed, $._function_call_postfix],
+    [$._signed, $._index_postfix, $.slice],
+    [$.expect_reached, $.soft_name],
+    [$.operation, $._key],
+    [$._target, $._function_call_postfix],
+    [$._target, $._index_postfix, $.slice],
+    [$.range_of, $._binary_sum],
+    [$.spread, $._binary_sum],
+    [$.forwarding, $.status_word],
+  ],
+
   rules: {
     file: $ => optional(seq($._item, repeat(seq($._newline, $._item)))),
 
@@ -126,43 +144,43 @@ module.exports = grammar({
       $.after_ready,
     ),
 
-    setting_command: $ => seq('command', $.text),
+    setting_command: $ => seq('command', $._expr),
 
     setting_python: $ => seq('python', $.text),
 
-    setting_cwd: $ => seq('cwd', $.text),
+    setting_cwd: $ => seq('cwd', $._expr),
 
-    setting_user: $ => seq('user', $.text),
+    setting_user: $ => seq('user', $._expr),
 
-    setting_setup: $ => seq('setup', $.text),
+    setting_setup: $ => seq('setup', $._expr),
 
-    setting_setup_once: $ => seq('setup', 'once', $.text),
+    setting_setup_once: $ => seq('setup', 'once', $._expr),
 
-    setting_setup_always: $ => seq('setup', 'always', $.text),
+    setting_setup_always: $ => seq('setup', 'always', $._expr),
 
-    setting_build_command: $ => seq('build', 'command', $.text),
+    setting_build_command: $ => seq('build', 'command', $._expr),
 
     setting_sandbox: $ => 'sandbox',
 
-    setting_image: $ => seq('image', $.text),
+    setting_image: $ => seq('image', $._expr),
 
     setting_build: $ => seq('build', $.text),
 
     setting_dockerfile: $ => seq('dockerfile', $.text),
 
-    setting_target: $ => seq('target', $.text),
+    setting_target: $ => seq('target', $._expr),
 
-    setting_arg: $ => seq('arg', $.name, '=', $.text),
+    setting_arg: $ => seq('arg', $.name, '=', $._expr),
 
-    setting_entrypoint: $ => seq('entrypoint', $.text),
+    setting_entrypoint: $ => seq('entrypoint', $._expr),
 
-    _setting_env_service_item: $ => seq('env', choice($.name, $.variable_word), '=', $.text),
+    _setting_env_service_item: $ => seq('env', choice($.name, $.variable_word), '=', $._expr),
 
     setting_env_from: $ => seq('env', 'from', $.text),
 
-    file_of_text: $ => seq('file', $.text, '=', $.text, optional(seq('mode', $.number))),
+    file_of_text: $ => seq('file', $._expr, '=', $._expr, optional(seq('mode', $.number))),
 
-    file_of_project: $ => seq('file', $.text, 'from', $.text, optional(seq('mode', $.number))),
+    file_of_project: $ => seq('file', $._expr, 'from', $.text, optional(seq('mode', $.number))),
 
     setting_param: $ => seq('param', $.name, '=', $._expr),
 
@@ -184,9 +202,9 @@ module.exports = grammar({
 
     setting_mortal: $ => 'mortal',
 
-    _setting_args_service_item: $ => seq('args', $.text, optional(seq('when', $._expr))),
+    _setting_args_service_item: $ => seq('args', $._expr, optional(seq('when', $._expr))),
 
-    setting_args_once: $ => seq('args', 'once', $.text, optional(seq('when', $._expr))),
+    setting_args_once: $ => seq('args', 'once', $._expr, optional(seq('when', $._expr))),
 
     setting_start_one_by_one: $ => seq('start', 'one', 'by', 'one'),
 
@@ -194,7 +212,7 @@ module.exports = grammar({
 
     restart_policy: $ => seq('restart', $.id, optional(seq('at', 'most', $._expr, 'times'))),
 
-    tolerates: $ => seq('tolerates', list($.fault_name), optional(seq('with', $.number, 'down'))),
+    tolerates: $ => seq('tolerates', list($.fault_name), optional(seq('with', $._expr, 'down'))),
 
     plant: $ => seq('plant', $.name, $.text, optional(seq('{', items($, $._plant_item), '}'))),
 
@@ -252,7 +270,7 @@ module.exports = grammar({
 
     tcp_check: $ => seq('tcp', 'on', $._port_id),
 
-    log_check: $ => seq('log', $.text),
+    log_check: $ => seq('log', $._expr),
 
     _request: $ => choice(
       $.http_request,
@@ -260,9 +278,9 @@ module.exports = grammar({
       $.python_request,
     ),
 
-    http_request: $ => seq($.name, $.text, optional(seq('on', $._port_id)), repeat($._http_option)),
+    http_request: $ => seq($.name, $._expr, optional(seq('on', $._port_id)), repeat($._http_option)),
 
-    _exec_request_request: $ => seq('exec', $.text),
+    _exec_request_request: $ => seq('exec', $._expr),
 
     python_request: $ => seq('python', $.text),
 
@@ -276,9 +294,9 @@ module.exports = grammar({
       $.setting_param,
     ),
 
-    _setting_env_plant_item: $ => seq('env', $.name, '=', $.text),
+    _setting_env_plant_item: $ => seq('env', $.name, '=', $._expr),
 
-    _setting_args_plant_item: $ => seq('args', $.text),
+    _setting_args_plant_item: $ => seq('args', $._expr),
 
     cluster: $ => seq('cluster', $.name, '{', items($, $._cluster_item), '}'),
 
@@ -307,9 +325,9 @@ module.exports = grammar({
 
     depends: $ => seq('depends', 'on', list($.dependency)),
 
-    setting_alias: $ => seq('alias', list($.text)),
+    setting_alias: $ => seq('alias', list($._expr)),
 
-    setting_node_alias: $ => seq('alias', $.text, 'to', $.name),
+    setting_node_alias: $ => seq('alias', $._expr, 'to', $.name),
 
     dependency: $ => seq($.dotted, optional($.name)),
 
@@ -324,13 +342,13 @@ module.exports = grammar({
       $.setting_addresses,
     ),
 
-    setting_statefulset: $ => seq('statefulset', $.text, optional(seq('container', $.text))),
+    setting_statefulset: $ => seq('statefulset', $._expr, optional(seq('container', $._expr))),
 
-    setting_deployment: $ => seq('deployment', $.text, optional(seq('container', $.text))),
+    setting_deployment: $ => seq('deployment', $._expr, optional(seq('container', $._expr))),
 
-    setting_selector: $ => seq('selector', $.text, optional(seq('container', $.text))),
+    setting_selector: $ => seq('selector', $._expr, optional(seq('container', $._expr))),
 
-    setting_chart: $ => seq('chart', $.text, optional(seq('as', $.text))),
+    setting_chart: $ => seq('chart', $.text, optional(seq('as', $._expr))),
 
     setting_values_files: $ => seq('values', list($.text)),
 
@@ -338,11 +356,11 @@ module.exports = grammar({
 
     setting_manifests: $ => seq('manifests', list($.text)),
 
-    setting_addresses: $ => seq('addresses', list($.text)),
+    setting_addresses: $ => seq('addresses', list($._expr)),
 
     after_ready: $ => seq('after', 'ready', $.block),
 
-    client: $ => seq('client', $.name, optional(seq('over', $.name, optional($.text))), optional(seq('on', 'port', $._port_id)), '{', items($, $._client_item), '}'),
+    client: $ => seq('client', $.name, optional(seq('over', $.name, optional($._expr))), optional(seq('on', 'port', $._port_id)), '{', items($, $._client_item), '}'),
 
     _client_item: $ => choice(
       $.operation,
@@ -381,9 +399,9 @@ module.exports = grammar({
 
     setting_route: $ => seq('route', $.name),
 
-    setting_header: $ => seq('header', $.header_name, $._header_value),
+    setting_header: $ => seq('header', $.header_name, $._expr),
 
-    setting_auth: $ => seq('auth', $.text, $.text),
+    setting_auth: $ => seq('auth', $._operand, $._expr),
 
     setting_connect: $ => seq('connect', list($.named)),
 
@@ -399,7 +417,7 @@ module.exports = grammar({
 
     client_token_once: $ => seq('auth', 'once', 'call', $.plain, '(', optional($.arguments), ')'),
 
-    client_tls: $ => seq('tls', optional($.number), optional(seq('as', $.text)), optional($.name)),
+    client_tls: $ => seq('tls', optional($.number), optional(seq('as', $._expr)), optional($.name)),
 
     meanings: $ => list($.meant),
 
@@ -416,17 +434,17 @@ module.exports = grammar({
       $.sql_transaction,
     ),
 
-    http_action: $ => seq($.name, $.text, repeat($._http_option), optional($.dialogue)),
+    http_action: $ => seq($.name, $._expr, repeat($._http_option), optional($.dialogue)),
 
-    redis_command: $ => seq('command', $.list),
+    redis_command: $ => seq('command', $._expr),
 
-    tcp_line: $ => seq('line', $.text, optional(seq('until', $._expr))),
+    tcp_line: $ => seq('line', $._expr, optional(seq('until', $._expr))),
 
     grpc_call: $ => seq('grpc', $.grpc_method, optional($._grpc_message), repeat($._grpc_option)),
 
-    _exec_request_action: $ => seq('run', $.text),
+    _exec_request_action: $ => seq('run', $._expr),
 
-    sql_query: $ => seq('query', choice($.text, $.list)),
+    sql_query: $ => seq('query', $._expr),
 
     sql_transaction: $ => seq('transaction', 'of', list($.name)),
 
@@ -439,11 +457,11 @@ module.exports = grammar({
     ),
 
     _grpc_option: $ => choice(
-      alias($._option_header_grpc_option, $.option_header),
+      $.option_header,
       $.option_until,
     ),
 
-    _option_header_grpc_option: $ => seq('header', $.header_name, $.text),
+    option_header: $ => seq('header', $.header_name, $._expr),
 
     option_until: $ => seq('until', $._expr),
 
@@ -526,7 +544,7 @@ module.exports = grammar({
 
     option_json: $ => seq('json', $._expr),
 
-    option_body: $ => seq('body', $.text),
+    option_body: $ => seq('body', $._expr),
 
     _dialogue_trigger: $ => choice(
       $.option_when,
@@ -639,7 +657,7 @@ module.exports = grammar({
 
     setting_port: $ => seq('port', $._expr),
 
-    mock_route: $ => seq($.name, $.text, '->', $.replies),
+    mock_route: $ => seq($.name, $._expr, '->', $.replies),
 
     mock_fallback: $ => seq('else', $.forwarding),
 
@@ -648,11 +666,11 @@ module.exports = grammar({
     next_reply: $ => seq('then', $.reply),
 
     reply: $ => choice(
-      seq(optional(seq($._expr, '->')), choice($._expr, $.status_word), repeat($._reply_option), optional(seq($.number, 'times'))),
+      seq(optional(seq($._expr, '->')), choice($._expr, $.status_word), repeat($._reply_option), optional(seq($._operand, 'times'))),
       $.forwarded_reply,
     ),
 
-    forwarded_reply: $ => seq(optional(seq($._expr, '->')), $.forwarding, optional(seq('after', $._expr)), optional(seq($.number, 'times'))),
+    forwarded_reply: $ => seq(optional(seq($._expr, '->')), $.forwarding, optional(seq('after', $._expr)), optional(seq($._operand, 'times'))),
 
     forwarding: $ => seq('to', $.plain, optional(seq('on', 'port', $._port_id))),
 
@@ -660,12 +678,12 @@ module.exports = grammar({
       $.option_json,
       $.option_body,
       $.option_text,
-      alias($._option_header_grpc_option, $.option_header),
+      $.option_header,
       $.option_after,
       $.option_cut,
     ),
 
-    option_text: $ => seq('text', $.text),
+    option_text: $ => seq('text', $._expr),
 
     option_after: $ => seq('after', $._expr),
 
@@ -706,9 +724,9 @@ module.exports = grammar({
       $.turn,
     ),
 
-    setting_given: $ => seq('given', $.text),
+    setting_given: $ => seq('given', $._expr),
 
-    turn: $ => seq($.name, $.text, optional(seq('returns', $._expr))),
+    turn: $ => seq($.name, $._expr, optional(seq('returns', $._expr))),
 
     scenario: $ => seq('scenario', $.text, repeat($.for_each), '{', items($, $._scenario_item), '}'),
 
@@ -846,15 +864,15 @@ module.exports = grammar({
 
     wait_until: $ => seq('wait', 'until', $._observed, 'within', $._expr),
 
-    wait_within: $ => seq('wait', 'until', 'within', $._moment, $._observed),
+    wait_within: $ => seq('wait', 'until', 'within', $._operand, $._observed),
 
     wait: $ => seq('wait', $._expr),
 
-    mark: $ => seq('mark', $.text),
+    mark: $ => seq('mark', $._expr),
 
     together: $ => seq('together', $.block),
 
-    eventually: $ => seq('eventually', 'within', $._moment, $._observed, optional($.known_bug)),
+    eventually: $ => seq('eventually', 'within', $._operand, $._observed, optional($.known_bug)),
 
     eventually_until: $ => seq('eventually', $._observed, 'within', $._expr, optional($.known_bug)),
 
@@ -862,7 +880,7 @@ module.exports = grammar({
 
     never: $ => seq('never', $._observed, optional($.known_bug)),
 
-    stays: $ => seq('stays', 'for', $._moment, $._observed, optional($.known_bug)),
+    stays: $ => seq('stays', 'for', $._operand, $._observed, optional($.known_bug)),
 
     expect: $ => seq('expect', $._expectation, optional($.known_bug)),
 
@@ -880,7 +898,7 @@ module.exports = grammar({
 
     heal: $ => seq('heal', optional(choice('all', $.targets))),
 
-    upgrade: $ => seq('upgrade', $.targets, optional(seq('to', $._new_version)), optional(seq('with', list($._version_setting))), optional(seq('as', $.text)), optional($._pace), optional(seq('every', $._expr))),
+    upgrade: $ => seq('upgrade', $.targets, optional(seq('to', $._new_version)), optional(seq('with', list($._version_setting))), optional(seq('as', $._expr)), optional($._pace), optional(seq('every', $._expr))),
 
     roll_back: $ => seq('roll', 'back', $.targets, optional($._pace), optional(seq('every', $._expr))),
 
@@ -912,13 +930,13 @@ module.exports = grammar({
       $.declared_job,
     ),
 
-    known_harm: $ => seq('xfail', $.id, 'by', $.plain, optional(seq('in', $.text)), $.text),
+    known_harm: $ => seq('xfail', $.id, 'by', $.plain, optional(seq('in', $._expr)), $.text),
 
-    allowed_harm: $ => seq('allow', $.id, 'by', $.plain, optional(seq('in', $.text)), $.text),
+    allowed_harm: $ => seq('allow', $.id, 'by', $.plain, optional(seq('in', $._expr)), $.text),
 
-    no_advisory: $ => seq('expect', 'no', 'advisory', 'by', $.plain, optional(seq('in', $.text))),
+    no_advisory: $ => seq('expect', 'no', 'advisory', 'by', $.plain, optional(seq('in', $._expr))),
 
-    declared_job: $ => seq('expect', $.name, 'by', $.plain, 'in', $.text, 'within', $._expr),
+    declared_job: $ => seq('expect', $.name, 'by', $.plain, 'in', $._expr, 'within', $._expr),
 
     _new_version: $ => choice(
       $.dotted,
@@ -941,16 +959,9 @@ module.exports = grammar({
 
     all_at_once: $ => seq('all', 'at', 'once'),
 
-    weighted: $ => seq('weight', $._count, optional(choice($._statement, $.block))),
+    weighted: $ => seq('weight', $._expr, optional(choice($._statement, $.block))),
 
-    _moment: $ => choice(
-      $.quantity,
-      $.name,
-      alias($._attribute_moment, $.attribute),
-      seq('(', $._expr, ')'),
-    ),
-
-    _attribute_moment: $ => seq($._moment, '.', $.name),
+    _operand: $ => $._range,
 
     call_statement: $ => $._call,
 
@@ -969,20 +980,18 @@ module.exports = grammar({
 
     client_call: $ => seq('call', $.plain, '(', optional($.arguments), ')', optional(seq('on', $.targets)), optional(seq('from', $._target))),
 
-    http_call: $ => seq('http', $.name, $.text, repeat($._http_option), optional(seq('from', $._target))),
+    http_call: $ => seq('http', $.name, $._expr, repeat($._http_option), optional(seq('from', $._target))),
 
-    exec_call: $ => seq('exec', $.text, 'on', $.targets),
+    exec_call: $ => seq('exec', $._operand, 'on', $.targets),
 
     _http_option: $ => choice(
-      alias($._option_header_http_option, $.option_header),
+      $.option_header,
       $.option_json,
       $.option_body,
       $.option_form,
       $.option_multipart,
       $.option_timeout,
     ),
-
-    _option_header_http_option: $ => seq('header', $.header_name, $._header_value),
 
     option_form: $ => seq('form', $._expr),
 
@@ -993,17 +1002,8 @@ module.exports = grammar({
     header_name: $ => choice(
       $.text,
       $.id,
+      seq('(', $._expr, ')'),
     ),
-
-    _header_value: $ => choice(
-      $.text,
-      $.header_call,
-      $.header_variable,
-    ),
-
-    header_call: $ => seq($.name, '(', optional($.arguments), ')'),
-
-    header_variable: $ => $.name,
 
     _observed: $ => choice(
       $._expr,
@@ -1144,19 +1144,19 @@ module.exports = grammar({
 
     drift: $ => seq('drift', $.targets, 'by', $._expr),
 
-    fill_disk: $ => seq('fill', 'disk', 'of', $.targets, optional(seq('with', $.text))),
+    fill_disk: $ => seq('fill', 'disk', 'of', $.targets, optional(seq('with', $._expr))),
 
     slow_disk: $ => seq('slow', 'disk', 'of', $.targets, 'by', $._expr),
 
-    fail_fsync: $ => seq('fail', 'fsync', 'of', $.targets, optional(seq('with', $.text))),
+    fail_fsync: $ => seq('fail', 'fsync', 'of', $.targets, optional(seq('with', $._expr))),
 
-    lose_unsynced: $ => seq('lose', 'unsynced', 'writes', optional(seq('in', $.text)), 'of', $.targets, optional(seq('with', $.text))),
+    lose_unsynced: $ => seq('lose', 'unsynced', 'writes', optional(seq('in', $._expr)), 'of', $.targets, optional(seq('with', $._expr))),
 
-    flip_bits: $ => seq('flip', optional($._count), 'bits', 'in', $.text, 'of', $.targets),
+    flip_bits: $ => seq('flip', optional($._expr), 'bits', 'in', $._expr, 'of', $.targets),
 
-    truncate: $ => seq('truncate', $.text, 'of', $.targets),
+    truncate: $ => seq('truncate', $._expr, 'of', $.targets),
 
-    delete: $ => seq('delete', $.text, 'of', $.targets),
+    delete: $ => seq('delete', $._expr, 'of', $.targets),
 
     limit_memory: $ => seq('limit', 'memory', 'of', $.targets, 'to', $._expr),
 
@@ -1166,7 +1166,7 @@ module.exports = grammar({
 
     fail_names: $ => seq('fail', 'names', 'of', $.targets),
 
-    move_name: $ => seq('move', 'alias', $.text, 'to', $.targets),
+    move_name: $ => seq('move', 'alias', $._expr, 'to', $.targets),
 
     lie: $ => seq('make', $.targets, 'lie'),
 
@@ -1200,7 +1200,7 @@ module.exports = grammar({
 
     _trigger: $ => $.option_step,
 
-    option_step: $ => seq($._step_side, choice('it', $._target), $._step_verb, $.text, optional(seq('to', $.targets)), optional(seq('occurrence', $._count))),
+    option_step: $ => seq($._step_side, choice('it', $._target), $._step_verb, $._expr, optional(seq('to', $.targets)), optional(seq('occurrence', $._expr))),
 
     _step_side: $ => choice(
       $.step_before,
@@ -1280,7 +1280,7 @@ module.exports = grammar({
 
     expect_lost_write: $ => seq('some', 'acknowledged', 'write', 'is', 'lost'),
 
-    expect_no_log_line: $ => seq('no', 'log', 'line', optional(seq('of', $.targets)), 'matches', $.text, optional(seq('ignoring', 'case')), optional($._window), repeat(seq('except', $._window))),
+    expect_no_log_line: $ => seq('no', 'log', 'line', optional(seq('of', $.targets)), choice('matches', 'contains', $.affix), $._expr, optional(seq('ignoring', 'case')), optional($._window), repeat(seq('except', $._window))),
 
     expect_measure: $ => seq($.measure, optional($._window), $.comparison, $._expr, optional($._window)),
 
@@ -1296,13 +1296,13 @@ module.exports = grammar({
 
     expect_levels_off: $ => seq($._expr, 'levels', 'off'),
 
-    expect_reached: $ => seq('reached', $.text, optional(seq('of', $.targets)), optional($._window)),
+    expect_reached: $ => seq('reached', $._operand, optional(seq('of', $.targets)), optional($._window)),
 
-    expect_appears: $ => seq('every', 'acknowledged', $.selection, optional($._operation_id), 'appears', $._multiplicity, 'in', $._asking, 'within', $._moment, optional(seq('and', 'nothing', 'else'))),
+    expect_appears: $ => seq('every', 'acknowledged', $.selection, optional($._operation_id), 'appears', $._multiplicity, 'in', $._asking, 'within', $._operand, optional(seq('and', 'nothing', 'else'))),
 
-    expect_never_appears: $ => seq('no', 'acknowledged', $.selection, optional($._operation_id), 'appears', 'in', $._asking, 'within', $._moment),
+    expect_never_appears: $ => seq('no', 'acknowledged', $.selection, optional($._operation_id), 'appears', 'in', $._asking, 'within', $._expr),
 
-    expect_agrees: $ => seq($._asking, 'agrees', 'with', $._asking, optional($._compared_keys), 'within', $._moment),
+    expect_agrees: $ => seq($._asking, 'agrees', 'with', $._asking, optional($._compared_keys), 'within', $._expr),
 
     selection: $ => seq($.plain, optional(seq('of', $.plain))),
 
@@ -1432,7 +1432,7 @@ module.exports = grammar({
 
     measured_average: $ => seq('mean', $.metric),
 
-    metric: $ => seq('of', 'metric', $.text, optional(seq('with', $.record)), 'of', $.targets),
+    metric: $ => seq('of', 'metric', $._expr, optional(seq('with', $._expr)), 'of', $.targets),
 
     _window: $ => choice(
       $.window_during,
@@ -1450,7 +1450,13 @@ module.exports = grammar({
 
     window_after: $ => seq('after', 'heal'),
 
-    window_between: $ => seq('between', $.text, 'and', $.text),
+    window_between: $ => seq('between', $._mark_name, 'and', $._mark_name),
+
+    _mark_name: $ => choice(
+      $.text,
+      $.name,
+      seq('(', $._expr, ')'),
+    ),
 
     targets: $ => list($._target),
 

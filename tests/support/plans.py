@@ -63,6 +63,7 @@ _SAMPLES: dict[str, list[str]] = {
     "PERCENTILE": ["p99", "p99.9"],
     "COMPARE": ["==", "!=", "<", "<=", ">", ">="],
     "_NL": ["\n", "\n\n\n", "\n  # a comment\n", " # trailing\n"],
+    "operand": ["5s", "limit", "2 * lib.limit - 1s", "max(a, b[0])", "(a or b)"],
     "_ROW": ["\n|"],
     "_RECORD": ["{"],
 }
@@ -78,8 +79,8 @@ _FIXED: dict[tuple[str, str, str], list[str]] = {
     ("client_token", "plain", "CALL"): ["session.enter"],
     ("client_token_once", "plain", "CALL"): ["session.enter"],
     ("status_call", "plain", "CALL"): ["admin.info"],
-    ("http_request", "text", "NAME"): ['"/"', '"/foo/{bar}"'],
-    ("http_action", "text", "NAME"): ['"/"', '"/foo/{bar}"'],
+    ("http_request", "expr", "NAME"): ['"/"', '"/foo/{bar}"', 'base + "/a"'],
+    ("http_action", "expr", "NAME"): ['"/"', '"/foo/{bar}"', 'base + "/a"'],
     ("port_number", "number", ""): ["80", "8_000"],
     ("client_call", "plain", "CALL"): ["kv.read", "lib.kv.write"],
     ("selection", "plain", ""): ["kv.write", "lib.kv.write"],
@@ -213,11 +214,16 @@ class _Sentence:
                     break
             else:
                 parts.append(self.symbol(symbol))
+            # Where two expressions adjoin, a space says which of them a bracket or a sign is in.
+            if before == "postfix" and symbol in ("LPAR", "LSQB"):
+                parts[-2:] = ["".join(parts[-2:])]
+            elif before == "operand" and parts[-1].startswith("-"):
+                parts[-1] = f"({parts[-1]})"
             before = symbol
         return " ".join(parts)
 
     def symbol(self, name: str) -> str:
-        if name in self.grammar.rules:
+        if name in self.grammar.rules and name not in _SAMPLES:
             return self.rule(name)
         if name == "TEXT":
             return self.draw(self.text)

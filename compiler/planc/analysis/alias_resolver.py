@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from planc import model as m
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.diagnostics import did_you_mean
 from planc.syntax import nodes as n
@@ -15,12 +16,14 @@ from planc_vocabulary.phrases import available_names
 _DNS_NAME = re.compile(r"(?=.{1,253}$)\w[\w-]{0,62}(\.\w[\w-]{0,62})*", re.ASCII)
 
 
-def aliases(body: SettingsBlock) -> tuple[str, ...]:
-    names = (_dns_name(body, each) for line in body.settings("alias") for each in line.arguments)
+def aliases(body: SettingsBlock, scope: Scope) -> tuple[str, ...]:
+    names = (
+        _dns_name(body, each, scope) for line in body.settings("alias") for each in line.arguments
+    )
     return tuple(dict.fromkeys(filter(None, names)))
 
 
-def node_aliases(body: SettingsBlock, cluster: m.Cluster) -> tuple[m.NodeAlias, ...]:
+def node_aliases(body: SettingsBlock, cluster: m.Cluster, scope: Scope) -> tuple[m.NodeAlias, ...]:
     names, found = body.resolver.names, []
     for line in body.settings("node_alias"):
         text, target = line.arguments
@@ -37,7 +40,7 @@ def node_aliases(body: SettingsBlock, cluster: m.Cluster) -> tuple[m.NodeAlias, 
                 help=did_you_mean(target.id, known) or f"write one of {available_names(known)}",
             )
         is_role = target.id in roles and target.id not in cluster.node_names
-        if name := _dns_name(body, text):
+        if name := _dns_name(body, text, scope):
             found.append(m.NodeAlias(span=line.span, name=name, to=target.id, is_role=is_role))
     return tuple(found)
 
@@ -72,9 +75,9 @@ def check_moving_names(
             report("bad-alias", target.span, message, help=f"write `any 1 of {owner.name}`")
 
 
-def _dns_name(body: SettingsBlock, text: n.Expr) -> str | None:
+def _dns_name(body: SettingsBlock, text: n.Expr, scope: Scope) -> str | None:
     known = body.problems.total
-    alias = body.resolver.plain(text, "an alias")
+    alias = body.resolver.known_text(text, scope, "an alias")
     if _DNS_NAME.fullmatch(alias):
         return alias
     if body.problems.total == known:

@@ -94,8 +94,9 @@ class CallResolver:
             case n.ClientCall():
                 return self.with_home(self.client_call(node, scope), node, scope)
             case n.HttpCall():
-                self.check_url(node)
-                return self.http(node, scope)
+                request = self.http(node, scope)
+                self.check_url(request.url)
+                return request
             case n.ExecCall():
                 return self.exec(node, scope)
             case n.PythonCall():
@@ -251,23 +252,30 @@ class CallResolver:
         call = m.HttpCall(
             span=node.span,
             method=self.method(node, scope),
-            url=resolver.text(node.url, scope, "the URL"),
+            url=self.url(node.url, scope),
             headers=self.headers(node.headers, scope),
             json_body=resolver.analyse(node.json, scope) if node.json else None,
-            body=resolver.text(node.body, scope, "the body") if node.body else None,
+            body=resolver.inserted(node.body, scope) if node.body else None,
             timeout=timeout,
             port=node.port.id if node.port else None,
             origin=self.origin(node.origin, scope),
         )
         return with_form(resolver, node, call, scope)
 
+    def url(self, node: n.Expr, scope: Scope) -> m.Expression:
+        """Resolve a URL or a path. A computed one is encoded as a whole, like a literal."""
+        url = self.resolver.text(node, scope, "the URL")
+        if isinstance(url, m.Constant | m.Template):
+            return url
+        return m.Template(span=url.span, type="text", parts=(url,))
+
     def headers(
-        self, headers: tuple[tuple[n.Text, n.Text], ...], scope: Scope
+        self, headers: tuple[tuple[n.Expr, n.Expr], ...], scope: Scope
     ) -> tuple[tuple[m.Expression, m.Expression], ...]:
         return tuple(
             (
                 self.resolver.text(name, scope, "the name of a header"),
-                self.resolver.text(value, scope, "the value of a header"),
+                self.resolver.inserted(value, scope),
             )
             for name, value in headers
         )
@@ -289,13 +297,13 @@ class CallResolver:
         )
         return self.resolver.placeholder(node.span)
 
-    def check_url(self, node: n.HttpCall) -> None:
+    def check_url(self, url: m.Expression) -> None:
         """Require an absolute URL, because a scenario's request has no implied node."""
-        first = node.url.parts[0] if node.url.parts else ""
+        first = url.parts[0] if isinstance(url, m.Template) else getattr(url, "value", None)
         if isinstance(first, str) and not first.startswith(("http://", "https://")):
             self.problems.report(
                 "relative-url",
-                node.url.span,
+                url.span,
                 "a request in a scenario needs an absolute URL",
                 help='write "{url(CLUSTER, PORT)}/path" or "http://..."',
             )
@@ -355,7 +363,7 @@ class CallResolver:
                 self.check_port(port, ports)
                 return m.TcpOpen(span=node.span, port=port.id)
             case n.LogCheck(pattern=pattern):
-                text = self.resolver.plain(pattern, "the pattern")
+                text = self.resolver.known_text(pattern, scope, "the pattern")
                 resolved = m.Constant(span=pattern.span, type="text", value=text)
                 check_pattern(self.resolver, resolved, pattern)
                 return m.LogLine(span=node.span, pattern=text)

@@ -146,11 +146,7 @@ class _ClientResolver:
 
     def headers(self, token: m.ClientCall | None) -> tuple[tuple[m.Expression, m.Expression], ...]:
         pairs = (line.arguments for line in self.body.settings("header"))
-        texts = tuple(
-            (name, value)
-            for name, value in pairs
-            if isinstance(name, n.Text) and isinstance(value, n.Text)
-        )
+        texts = tuple((name, value) for name, value in pairs)
         return self.calls.headers(texts, self.request_scope(self.scope, has_token=bool(token)))
 
     def request_scope(self, scope: Scope, *, has_token: bool) -> Scope:
@@ -164,9 +160,7 @@ class _ClientResolver:
         auth_headers = []
         for line in self.body.settings("auth"):
             span = line.span
-            user, password = (
-                self.resolver.text(each, self.scope, "`auth`") for each in line.arguments
-            )
+            user, password = (self.resolver.inserted(each, self.scope) for each in line.arguments)
             pair = m.Template(span=span, type="text", parts=(user, ":", password))
             encoded = m.Apply(span=span, type="text", function="base64", arguments=(pair,))
             value = m.Template(span=span, type="text", parts=("Basic ", encoded))

@@ -100,12 +100,12 @@ class _ClusterResolver:
             if retransmit
             else None,
             depends=dependencies(self.body, self.node.name.id, self.scope),
-            aliases=aliases(self.body),
+            aliases=aliases(self.body, self.scope),
             node_names=tuple(self.names),
             node_services=tuple(self.services[name] for name in self.names),
             counted=self.counted,
         )
-        cluster = cluster.changed(node_aliases=node_aliases(self.body, cluster))
+        cluster = cluster.changed(node_aliases=node_aliases(self.body, cluster, self.scope))
         cluster = with_target(cluster, self.body, self.scope)
         return cluster.changed(after_ready=self.after_ready(cluster))
 
@@ -209,7 +209,7 @@ class _ClusterResolver:
         if line is None:
             return None
         resolver, scope = self.resolver, self.scope
-        delay = resolver.typed(line.delay, scope, "duration", "the delay of a link")
+        delay = resolver.scalar(line.delay, scope, "duration", "the delay of a link")
         center, spread = (
             (delay.center, delay.spread) if isinstance(delay, m.Spread) else (delay, None)
         )

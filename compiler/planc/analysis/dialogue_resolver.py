@@ -41,7 +41,7 @@ def _send(client: SettingsBlock, step: n.DialogueSend, scope: Scope) -> m.Dialog
     return m.DialogueStep(
         span=step.span,
         json_body=resolver.analyse(step.json, scope) if step.json else None,
-        body=resolver.text(step.body, scope, "the body") if step.body else None,
+        body=resolver.inserted(step.body, scope) if step.body else None,
         when=when,
         every=every,
     )

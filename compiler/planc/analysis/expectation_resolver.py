@@ -7,6 +7,7 @@ from __future__ import annotations
 from planc import model as m
 from planc.analysis.call_outcome_resolver import resolve_condition
 from planc.analysis.call_resolver import CallResolver
+from planc.analysis.constant_folding import number_of
 from planc.analysis.cross_service_resolver import CrossServiceResolver
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.operator_type_rules import check_pattern
@@ -30,7 +31,7 @@ class ExpectationResolver:
                     condition=resolve_condition(
                         CallResolver(self.resolver), node.condition, scope, "an expectation"
                     ),
-                    window=self.window(node.window) if node.window else None,
+                    window=self.window(node.window, scope) if node.window else None,
                 )
             case n.ExpectHistory():
                 return self.history(node, scope)
@@ -82,7 +83,7 @@ class ExpectationResolver:
             negated=node.negated,
             model=custom_model or node.model,
             workload=workload,
-            window=self.window(node.window) if node.window else None,
+            window=self.window(node.window, scope) if node.window else None,
         )
 
     def levels_off(self, node: n.ExpectLevelsOff, scope: Scope) -> m.ExpectLevelsOff:
@@ -97,8 +98,9 @@ class ExpectationResolver:
         return m.ExpectLevelsOff(span=node.span, value=value)
 
     def log(self, node: n.ExpectNoLogLine, scope: Scope) -> m.ExpectNoLogLine:
-        pattern = self.resolver.analyse(node.pattern, scope)
-        check_pattern(self.resolver, pattern, node.pattern)
+        pattern = self.resolver.text(node.pattern, scope, f"the operand of `{node.search}`")
+        if node.search == "matches":
+            check_pattern(self.resolver, pattern, node.pattern)
         target = node.target
         return m.ExpectNoLogLine(
             span=node.span,
@@ -106,25 +108,28 @@ class ExpectationResolver:
             target=self.resolver.typed(target, scope, "nodes", "the source of the log")
             if target
             else None,
+            search=node.search,
             ignoring_case=node.ignoring_case,
-            window=self.window(node.window) if node.window else None,
-            excepted=tuple(self.window(each) for each in node.excepted),
+            window=self.window(node.window, scope) if node.window else None,
+            excepted=tuple(self.window(each, scope) for each in node.excepted),
         )
 
     def reached(self, node: n.ExpectReached, scope: Scope) -> m.ExpectReached:
         target = node.target
         return m.ExpectReached(
             span=node.span,
-            name=self.resolver.analyse(node.name, scope),
+            name=self.resolver.text(node.name, scope, "the name of a state"),
             target=self.resolver.typed(target, scope, "nodes", "the target of `reached`")
             if target
             else None,
-            window=self.window(node.window) if node.window else None,
+            window=self.window(node.window, scope) if node.window else None,
         )
 
-    def window(self, node: n.Window) -> m.Window:
-        start = self.resolver.plain(node.start, "the name of a mark") if node.start else None
-        end = self.resolver.plain(node.end, "the name of a mark") if node.end else None
+    def window(self, node: n.Window, scope: Scope) -> m.Window:
+        start, end = (
+            self.resolver.known_text(each, scope, "the name of a mark") if each else None
+            for each in (node.start, node.end)
+        )
         return m.Window(span=node.span, form=node.kind, start=start, end=end)
 
     # --- measures ---------------------------------------------------------------------------------
@@ -132,7 +137,7 @@ class ExpectationResolver:
     def measure(self, node: n.ExpectMeasure, scope: Scope) -> m.ExpectMeasure:
         measure = self.resolver.measure(node.measure, scope)
         if node.window:
-            measure = measure.changed(window=self.window(node.window))
+            measure = measure.changed(window=self.window(node.window, scope))
         self.check_operation(node.measure)
         value = self.limit(node.value, measure, scope) if node.value is not None else None
         amount = node.amount
@@ -158,11 +163,11 @@ class ExpectationResolver:
 
     def limit(self, node: n.Expr, measure: m.Measure, scope: Scope) -> m.Expression:
         """Resolve the bound of a measure, which must have the measure's type."""
-        found = self.resolver.analyse(node, scope)
+        found = self.resolver.folded(self.resolver.analyse(node, scope))
         if measure.name == "metric":
             return self.limit_of_metric(found, node)
         if fits(found.type, measure.type):
-            if measure.type == "percent":
+            if measure.type == "percent" and number_of(found) is not None:
                 return self.resolver.amount(node, scope, "percent", measure.name)
             return found
         if found.type == "bandwidth" and (in_bytes := MEASURES.get(f"{measure.name} in bytes")):

@@ -8,10 +8,12 @@ from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.scope import Scope
-from planc.analysis.type_compatibility import EXAMPLES, describe_type, fits, unit_help
+from planc.analysis.type_compatibility import COMPUTABLE, EXAMPLES, describe_type, fits, unit_help
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_vocabulary.limits import BY_TYPE
+
+_HAS_ONE_TEXT = {"text", "bool", "any", *COMPUTABLE}
 
 
 class ExpressionChecks(ABC):
@@ -28,6 +30,10 @@ class ExpressionChecks(ABC):
     def analyse(self, node: n.Expr, scope: Scope) -> m.Expression:
         """Resolve an expression and infer its type."""
 
+    @abstractmethod
+    def folded(self, value: m.Expression) -> m.Expression:
+        """Return the literal that an expression stands for, or else the expression."""
+
     def placeholder(self, span: Span) -> m.Constant:
         """Return the placeholder for an invalid expression."""
         return m.Constant(span=span, type="any", value=None)
@@ -35,6 +41,15 @@ class ExpressionChecks(ABC):
     def typed(self, node: n.Expr, scope: Scope, want: str, what: str) -> m.Expression:
         """Resolve an expression that must have the type `want`. `what` names it in messages."""
         resolved = self.analyse(node, scope)
+        if not fits(resolved.type, want):
+            self.mismatch(node, resolved.type, want, what)
+            return self.placeholder(node.span)
+        return resolved
+
+    def scalar(self, node: n.Expr, scope: Scope, want: str, what: str) -> m.Expression:
+        """Resolve a string or an amount, which later checks see as a literal if it is known."""
+        resolved = self.folded(self.typed(node, scope, want, what))
+        # The field of a record has no type before it is folded.
         if not fits(resolved.type, want):
             self.mismatch(node, resolved.type, want, what)
             return self.placeholder(node.span)
@@ -58,16 +73,25 @@ class ExpressionChecks(ABC):
 
     def constant(self, node: n.Expr, scope: Scope, want: str, what: str) -> m.Scalar:
         """Return the value of an expression that must be constant, or None if it is invalid."""
-        resolved = self.typed(node, scope, want, what)
+        resolved = self.scalar(node, scope, want, what)
         if constant_folding.known(resolved):
             return constant_folding.value_of(resolved)
+        if _is_range(resolved, scope):
+            self._report_range(node, what)
+            return None
         self.problems.report(
             "not-constant",
             node.span,
             f"{what} must be known at compile time",
             label="this is known only at run time",
+            help="use literals and the `let` names of the file",
         )
         return None
+
+    def known_text(self, node: n.Expr, scope: Scope, what: str) -> str:
+        """Return a string that must be constant, or "" if it is invalid."""
+        value = self.constant(node, scope, "text", what)
+        return value if isinstance(value, str) else ""
 
     def number(
         self,
@@ -99,9 +123,16 @@ class ExpressionChecks(ABC):
         least: float | None = None,
         positive: bool = False,
         most: float | None = None,
+        is_drawn: bool = False,
     ) -> m.Expression:
-        """Resolve a number that need not be constant. Check its range if its value is known."""
-        resolved = self.typed(node, scope, want, what)
+        """Resolve a number that need not be constant. Check its range if its value is known.
+
+        An amount that `is_drawn` can be a range, from which each use draws a value.
+        """
+        resolved = self.scalar(node, scope, want, what)
+        if not is_drawn and _is_range(resolved, scope):
+            self._report_range(node, what)
+            return self.placeholder(node.span)
         for end in _range_bounds(resolved):
             value = constant_folding.number_of(end)
             if value is not None:
@@ -109,6 +140,10 @@ class ExpressionChecks(ABC):
                     value, node.span, want, what, least=least, positive=positive, most=most
                 )
         return resolved
+
+    def _report_range(self, node: n.Expr, what: str) -> None:
+        message = f"{what} must be a single value, but this is a range"
+        self.problems.report("wrong-type", node.span, message, help="write one of its values")
 
     def in_range(
         self,
@@ -136,7 +171,29 @@ class ExpressionChecks(ABC):
             self.problems.report("out-of-range", span, f"{what} must be at most {most:g}")
 
     def text(self, node: n.Expr, scope: Scope, what: str) -> m.Expression:
-        return self.typed(node, scope, "text", what)
+        # A quoted string keeps its parts: a command, a URL and a query treat inserted values apart.
+        if isinstance(node, n.Text):
+            return self.analyse(node, scope)
+        value = self.scalar(node, scope, "text", what)
+        if isinstance(value, m.Reference) and value.known:
+            return m.Constant(span=node.span, type="text", value=value.value)
+        return value
+
+    def inserted(self, node: n.Expr, scope: Scope) -> m.Expression:
+        """Resolve a value that is sent or stored as text. `x` means the same as `"{x}"`."""
+        value = self.analyse(node, scope)
+        if isinstance(node, n.Text):
+            return value
+        if value.type in _HAS_ONE_TEXT and not _is_range(self.folded(value), scope):
+            return m.Template(span=node.span, type="text", parts=(value,))
+        kind = "range" if value.type in COMPUTABLE else value.type
+        self.problems.report(
+            "wrong-type",
+            node.span,
+            f"a string, a number or a condition is needed here, but this is {describe_type(kind)}",
+            help='`"{value}"` inserts any value into a string, and `json` sends a body as JSON',
+        )
+        return self.placeholder(node.span)
 
     def plain(self, node: n.Expr, what: str) -> str:
         """Return a string literal that must not contain interpolations."""
@@ -152,6 +209,15 @@ class ExpressionChecks(ABC):
             return ""
         self.problems.report("wrong-type", node.span, f"{what} must be a quoted string")
         return ""
+
+
+def _is_range(value: m.Expression, scope: Scope) -> bool:
+    match value:
+        case m.Conditional():
+            return _is_range(value.then, scope) or _is_range(value.otherwise, scope)
+        case m.Reference(key="") if local := scope.find(value.name):
+            return local.is_range
+    return isinstance(value, m.Interval | m.Spread)
 
 
 def _range_bounds(expression: m.Expression) -> tuple[m.Expression, ...]:

@@ -5,7 +5,12 @@ from __future__ import annotations
 import re
 
 from planc import model as m
-from planc.analysis import constant_folding, member_access_resolver, operator_type_rules
+from planc.analysis import (
+    constant_folding,
+    known_values,
+    member_access_resolver,
+    operator_type_rules,
+)
 from planc.analysis.builtin_function_resolver import FunctionResolver
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.hidden_field_checks import check_hidden_field
@@ -87,6 +92,13 @@ class ExpressionResolver(ResolverBase):
             case n.Measure():
                 return self.measure(node, scope)
         return self.functions.target(node, scope)
+
+    def folded(self, value: m.Expression) -> m.Expression:
+        if constant_folding.known(value):
+            return value
+        from planc.analysis.known_values import folded
+
+        return folded(self.names, value)
 
     def literal(self, node: n.Expr, type_name: str, value: float, written: str) -> m.Expression:
         if not constant_folding.is_sane(value):
@@ -264,5 +276,5 @@ class ExpressionResolver(ResolverBase):
             workload=workload,
             target=target,
             metric=self.text(node.metric, scope, "the metric") if node.metric else None,
-            labels=self.analyse(node.labels, scope) if node.labels else None,
+            labels=self.typed(node.labels, scope, "record", "the labels") if node.labels else None,
         )

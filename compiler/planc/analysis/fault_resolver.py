@@ -149,8 +149,12 @@ class FaultResolver:
             self.problems.report("needless-spread", node.amount.span, message)
         if definition.negative:
             least = -1.0 if definition.amount == "percent" else None
-            return self.resolver.amount(node.amount, scope, definition.amount, what, least=least)
-        resolved = self.resolver.amount(node.amount, scope, definition.amount, what, positive=True)
+            return self.resolver.amount(
+                node.amount, scope, definition.amount, what, least=least, is_drawn=True
+            )
+        resolved = self.resolver.amount(
+            node.amount, scope, definition.amount, what, positive=True, is_drawn=True
+        )
         if constant_folding.number_of(resolved) == 0 and definition.amount == "percent":
             self.problems.report(
                 "fault-of-nothing", node.amount.span, f"{what} is zero, so the fault has no effect"
@@ -161,9 +165,9 @@ class FaultResolver:
         """Resolve the outcome of a disk fault. The runtime checks one that is not constant."""
         from planc_vocabulary.disk_outcomes import list_outcomes, parse_outcome
 
-        resolved = self.resolver.analyse(node, scope)
-        text = str(resolved.value) if isinstance(resolved, m.Constant) else None
-        if text is not None and parse_outcome(definition.kind, text) is None:
+        resolved = self.resolver.text(node, scope, "the outcome")
+        text = constant_folding.value_of(resolved) if constant_folding.known(resolved) else None
+        if isinstance(text, str) and parse_outcome(definition.kind, text) is None:
             message, help = (
                 f"`{definition.form}` has no outcome `{text}`",
                 list_outcomes(definition.kind),
@@ -218,7 +222,12 @@ class FaultResolver:
                 )
             return m.Apply(span=node.duration.span, type="duration", function="for_good")
         return self.resolver.amount(
-            node.duration, scope, "duration", "the duration of a fault", positive=True
+            node.duration,
+            scope,
+            "duration",
+            "the duration of a fault",
+            positive=True,
+            is_drawn=True,
         )
 
     def is_for_good(self, node: n.Expr, scope: Scope) -> bool:
@@ -243,7 +252,9 @@ class FaultResolver:
                 "`every` is the interval between nodes, so it needs `each of`",
                 help=f"write `{node.kind} each of CLUSTER every 2s`",
             )
-        return self.resolver.amount(node.every, scope, "duration", "`every`", positive=True)
+        return self.resolver.amount(
+            node.every, scope, "duration", "`every`", positive=True, is_drawn=True
+        )
 
     # --- targets ----------------------------------------------------------------------------------
 

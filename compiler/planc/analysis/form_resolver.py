@@ -6,6 +6,7 @@ import base64
 from pathlib import PurePosixPath
 
 from planc import model as m
+from planc.analysis import constant_folding
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.node_file_resolver import find_source
 from planc.analysis.scope import Scope
@@ -44,7 +45,7 @@ def with_form(
 
 
 def _record(resolver: ExpressionResolver, node: n.Expr, scope: Scope, kind: str) -> m.Expression:
-    record = resolver.typed(node, scope, "record", f"the fields of `{kind}`")
+    record = resolver.folded(resolver.typed(node, scope, "record", f"the fields of `{kind}`"))
     if kind == "multipart" and isinstance(record, m.RecordOf):
         parts = tuple((name, _part(resolver, value)) for name, value in record.fields)
         return record.changed(fields=parts)
@@ -73,15 +74,18 @@ def _part(resolver: ExpressionResolver, value: m.Expression) -> m.Expression:
         return value
     if (path := fields.pop("file", None)) is None:
         return value
-    if not (isinstance(path, m.Constant) and isinstance(path.value, str)):
-        message = "the path of an uploaded file must be a plain string"
-        resolver.problems.report("not-constant", path.span, message)
+    path = resolver.folded(path)
+    name = constant_folding.value_of(path) if constant_folding.known(path) else None
+    if not isinstance(name, str):
+        message = "the path of an uploaded file must be known at compile time"
+        help = "for a computed file, write `{ filename: NAME, content: TEXT }`"
+        resolver.problems.report("not-constant", path.span, message, help=help)
         return value
-    encoded = _text(base64.b64encode(_content(resolver, path.value, path.span)).decode(), path.span)
+    encoded = _text(base64.b64encode(_content(resolver, name, path.span)).decode(), path.span)
     fields["content"] = m.Apply(
         span=path.span, type="text", function="unbase64", arguments=(encoded,)
     )
-    fields.setdefault("filename", _text(PurePosixPath(path.value).name, path.span))
+    fields.setdefault("filename", _text(PurePosixPath(name).name, path.span))
     return value.changed(fields=tuple(fields.items()))
 
 

@@ -137,7 +137,7 @@ def _route(resolver: ExpressionResolver, line: n.MockRoute, scope: Scope) -> m.M
             line.method,
             HTTP_METHODS,
         )
-    path, names = _path(resolver, line.path)
+    path, names = _path(resolver, line.path, scope)
     if path and not path.startswith("/"):
         resolver.problems.report(
             "relative-path", line.path.span, "the path of a route must begin with `/`"
@@ -165,20 +165,32 @@ def _route(resolver: ExpressionResolver, line: n.MockRoute, scope: Scope) -> m.M
     )
 
 
-def _path(resolver: ExpressionResolver, node: n.Text) -> tuple[str, list[n.Name]]:
+def _path(resolver: ExpressionResolver, node: n.Expr, scope: Scope) -> tuple[str, list[n.Name]]:
     """Return a route's path in the runtime's form, `/orders/:id`, and its parameters."""
     pieces: list[str] = []
     names = []
-    for part in node.parts:
+    for part in _path_parts(resolver, node, scope):
         if isinstance(part, n.Name):
             names.append(part)
             pieces.append(f":{part.id}")
-        elif isinstance(part, str):
-            pieces.append(_escaped(part, follows_name=bool(pieces)))
         else:
-            return resolver.plain(node, "the path of a route"), []
+            pieces.append(_escaped(part, follows_name=bool(names) and pieces[-1][:1] == ":"))
     SettingsBlock(resolver, "the path", ()).unique(names, "the path has the parameter")
     return "".join(pieces), names
+
+
+def _path_parts(resolver: ExpressionResolver, node: n.Expr, scope: Scope) -> list[str | n.Name]:
+    """Return the texts and the parameters of a path. A name in braces declares a parameter."""
+    what = "the path of a route"
+    match node:
+        case n.Binary(op="+", left=left, right=right):
+            return [*_path_parts(resolver, left, scope), *_path_parts(resolver, right, scope)]
+        case n.Text(parts=parts):
+            return [
+                each if isinstance(each, str | n.Name) else resolver.known_text(each, scope, what)
+                for each in parts
+            ]
+    return [resolver.known_text(node, scope, what)]
 
 
 def _escaped(text: str, *, follows_name: bool) -> str:
@@ -194,9 +206,11 @@ def _reply(resolver: ExpressionResolver, reply: n.MockReply, scope: Scope) -> m.
         probability=resolver.number(chance, scope, "percent", "a probability") if chance else None,
         status=_status(resolver, reply.status, scope),
         json_body=resolver.analyse(reply.json, scope) if reply.json else None,
-        text=resolver.text(reply.text, scope, "the body") if reply.text else None,
+        text=resolver.inserted(reply.text, scope) if reply.text else None,
         headers=CallResolver(resolver).headers(reply.headers, scope),
-        after=resolver.amount(after, scope, "duration", "the delay", least=0) if after else None,
+        after=resolver.amount(after, scope, "duration", "the delay", least=0, is_drawn=True)
+        if after
+        else None,
         cut=resolver.number(cut, scope, "percent", "the share of the body") if cut else None,
         times=_times(resolver, reply.times, scope) if reply.times else 1,
     )

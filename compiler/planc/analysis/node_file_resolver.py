@@ -30,13 +30,16 @@ def node_files(
     resolver: ExpressionResolver, body: SettingsBlock, scope: Scope, *, is_built: bool
 ) -> NodeFiles:
     """Resolve every `file` line of a service. Its build may create the sources of copies."""
-    lines = [(resolver.plain(line.path, "the name"), line) for line in body.every(n.FileLine)]
+    lines = [
+        (resolver.known_text(line.path, Scope(scope.file), "the name of a file"), line)
+        for line in body.every(n.FileLine)
+    ]
     body.unique([n.Name(line.path.span, name) for name, line in lines], f"{body.what} sets `file`")
     for name, line in lines:
         check_place(resolver, name, line)
     return NodeFiles(
         tuple(
-            (name, resolver.text(line.text, scope, f"`file {name}`"))
+            (name, resolver.inserted(line.text, scope))
             for name, line in lines
             if line.text is not None
         ),

@@ -63,7 +63,7 @@ def _mismatch(client: n.Client, code: str) -> tuple[str, str] | None:
     if protocol == "exec" and client.reference is not None:
         return "a client's program", 'let the program answer with the outcome "fail" or "unknown"'
     if protocol == "sql":
-        parts = client.reference.parts if client.reference else ()
+        parts = client.reference.parts if isinstance(client.reference, n.Text) else ()
         dialect = dialect_of("".join(part for part in parts if isinstance(part, str)))
         if _is_sql_code(dialect, code):
             return None

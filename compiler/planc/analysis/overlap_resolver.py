@@ -135,7 +135,7 @@ def _known_harm(
         harm=harm,
         client=client,
         operation=operation,
-        table=resolver.plain(node.table, "the table") if node.table else None,
+        table=resolver.known_text(node.table, scope, "the table") if node.table else None,
         seconds=seconds,
         xfail=reason if node.verb == "xfail" else "",
     )

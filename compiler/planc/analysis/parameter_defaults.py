@@ -16,7 +16,7 @@ def defaults_of(
 ) -> tuple[m.Expression, ...]:
     """Resolve the defaults of an operation's last parameters. They see only the file's names."""
     file_scope = Scope(scope.file)
-    return tuple(resolver.analyse(each, file_scope) for each in line.defaults)
+    return tuple(resolver.folded(resolver.analyse(each, file_scope)) for each in line.defaults)
 
 
 def check_constant(problems: DiagnosticSink, defaults: tuple[m.Expression, ...]) -> None:

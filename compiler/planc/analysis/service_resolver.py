@@ -121,7 +121,7 @@ class _ServiceResolver:
             entrypoint=self.command("entrypoint"),
             mortal=body.has_flag("mortal"),
             sandbox=body.has_flag("sandbox"),
-            tolerates=tolerance(body),
+            tolerates=tolerance(body, Scope(self.symbol.file)),
             job=job(body, Scope(self.symbol.file)),
             restart=restart_policy(body, Scope(self.symbol.file)),
         )

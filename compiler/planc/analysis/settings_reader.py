@@ -92,13 +92,10 @@ class SettingsBlock:
         self, word: str, lines: list[n.Setting], scope: Scope
     ) -> tuple[tuple[str, m.Expression], ...]:
         """Resolve lines such as `env NAME = TEXT`, and report duplicate names."""
-        names = [
-            n.Name(line.arguments[0].span, key_of(line.arguments[0], self.resolver))
-            for line in lines
-        ]
+        names = [name for line in lines if isinstance(name := line.arguments[0], n.Name)]
         self.unique(names, f"{self.what} sets `{word}`")
         return tuple(
-            (name.id, self.resolver.text(line.arguments[1], scope, f"`{word} {name.id}`"))
+            (name.id, self.resolver.inserted(line.arguments[1], scope))
             for name, line in zip(names, lines, strict=True)
         )
 
@@ -126,8 +123,3 @@ def _suggest_reference(text: str) -> str:
     module, _, name = dotted.replace("::", ":").partition(":")
     found = f"{module.removesuffix('.py')}:{name.removesuffix('()') or 'name'}"
     return found if _PYTHON_REFERENCE.fullmatch(found) else ""
-
-
-def key_of(node: n.Expr, resolver: ExpressionResolver) -> str:
-    """Read the first argument of `env NAME = ...` or `file "path" = ...`."""
-    return node.id if isinstance(node, n.Name) else resolver.plain(node, "the name")

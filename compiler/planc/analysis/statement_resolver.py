@@ -136,7 +136,7 @@ class StatementResolver:
             case n.Wait(duration=duration):
                 return m.Wait(
                     span=span,
-                    duration=self.positive_duration(duration, scope, "the duration of `wait`"),
+                    duration=self.drawn_duration(duration, scope, "the duration of `wait`"),
                 )
             case n.WaitUntil(condition=test, within=within):
                 limit = self.positive_duration(within, scope, "`within`")
@@ -170,6 +170,9 @@ class StatementResolver:
 
     def positive_duration(self, node: n.Expr, scope: Scope, what: str) -> m.Expression:
         return self.resolver.amount(node, scope, "duration", what, positive=True)
+
+    def drawn_duration(self, node: n.Expr, scope: Scope, what: str) -> m.Expression:
+        return self.resolver.amount(node, scope, "duration", what, positive=True, is_drawn=True)
 
     # --- timelines ------------------------------------------------------------------------------
 
@@ -272,7 +275,7 @@ class StatementResolver:
                     body=self.block(body, scope, context.same()),
                 )
             case n.RepeatEvery(every=every, body=body):
-                period = self.positive_duration(every, scope, "the period")
+                period = self.drawn_duration(every, scope, "the period")
                 resolved_body = self.block(body, scope, context.action("repeat every"))
                 return m.RepeatEvery(span=span, every=period, body=resolved_body)
             case n.Pick():

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from planc import model as m
+from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
 from planc_vocabulary.hunt_faults import DELAY_KINDS, DELAYS
 from planc_vocabulary.spellings import KINDS_BY_NAME, kind_named
 
 
-def tolerance(body: SettingsBlock) -> m.Tolerance | None:
+def tolerance(body: SettingsBlock, scope: Scope) -> m.Tolerance | None:
     line = body.only(n.Tolerates)
     if line is None:
         return None
@@ -26,8 +27,9 @@ def tolerance(body: SettingsBlock) -> m.Tolerance | None:
             body.problems.unknown("unknown-choice", name.span, message, name.id, known)
     down = None
     if line.down is not None:
-        if not isinstance(line.down.value, int):
-            message = "the number of nodes that may be down must be a whole number"
-            body.problems.report("not-whole", line.down.span, message)
-        down = int(line.down.value)
+        what = "the number of nodes that may be down"
+        count = body.resolver.number(line.down, scope, "number", what, least=0) or 0
+        down = int(count)
+        if down != count:
+            body.problems.report("not-whole", line.down.span, f"{what} must be a whole number")
     return m.Tolerance(span=line.span, kinds=tuple(sorted(kinds)), down=down)

@@ -24,7 +24,9 @@ def upgrade(resolver: ExpressionResolver, node: n.Fault, scope: Scope) -> m.Faul
         )
     every = version = None
     if node.every is not None:
-        every = resolver.amount(node.every, scope, "duration", "`every`", positive=True)
+        every = resolver.amount(
+            node.every, scope, "duration", "`every`", positive=True, is_drawn=True
+        )
     if node.version is not None:
         version = _VersionResolver(resolver, node.version, target, scope).model()
     return m.FaultInjection(
@@ -94,7 +96,7 @@ class _VersionResolver:
 
     def texts(self, word: str) -> Pairs:
         return tuple(
-            (name.id, self.resolver.text(value, self.scope, f"`{word} {name.id}`"))
+            (name.id, self.resolver.inserted(value, self.scope))
             for name, value in self.settings(word)
         )
 

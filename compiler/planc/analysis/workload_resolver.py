@@ -294,7 +294,7 @@ class _WorkloadResolver:
         if line is None:
             return None
         count = self.resolver.amount(
-            line.count, self.scope, "number", "the number of steps", least=1
+            line.count, self.scope, "number", "the number of steps", least=1, is_drawn=True
         )
         low, high = (count.low, count.high) if isinstance(count, m.Interval) else (count, count)
         model = self.resolver.names.model(client.key) if client else None
@@ -351,7 +351,7 @@ class _WorkloadResolver:
         if line.kind == "unique" or line.size is None:
             return m.Values(span=line.span, form="unique")
         size = self.resolver.amount(
-            line.size, self.scope, "size", "the size of a value", positive=True
+            line.size, self.scope, "size", "the size of a value", positive=True, is_drawn=True
         )
         low, high = (size.low, size.high) if isinstance(size, m.Interval) else (size, None)
         if constant_folding.number_of(low) is None and size.type != "any":

@@ -317,6 +317,7 @@ def log(exprs: Expressions, node: m.ExpectNoLogLine) -> Code:
     found += [keyword("window", exprs.window(node.window))] if node.window is not None else []
     excepted = positional(*map(exprs.window, node.excepted))
     found += [keyword("excepting", List(excepted))] if node.excepted else []
+    found += [keyword("search", Constant(node.search))] if node.search != "matches" else []
     return planc("no_log_line_matches", *found)
 
 

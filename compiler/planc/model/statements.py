@@ -355,6 +355,8 @@ class ExpectNoLogLine(Item):
     pattern: Expression
     target: Expression | None = None
     """The nodes whose logs are searched, or None for the nodes of all clusters."""
+    search: str = "matches"
+    """The operator. Only after `matches` is `pattern` a regular expression."""
     ignoring_case: bool = False
     window: Window | None = None
     excepted: tuple[Window, ...] = ()

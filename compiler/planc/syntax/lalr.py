@@ -75,7 +75,7 @@ class LalrParser:
         `on_error(parser, kind)` repairs the stacks and returns the kind of the next token. It must
         make progress or raise.
         """
-        lexer, states, feed_token = self.lexer, self.states, self._lark.feed_token
+        lexer, feed_token = self.lexer, self._lark.feed_token
         kind = lexer.next(self.row)
         while True:
             token = _new_tuple(Symbol, (lexer.value, lexer.start, lexer.end, kind))
@@ -86,7 +86,7 @@ class LalrParser:
             else:
                 if kind == END:
                     return result.value
-                kind = lexer.next(_ROWS[states[-1]])
+                kind = _next_token(lexer, self._lark)
                 continue
             # LALR merges similar states, so a row can list a keyword that only another context
             # accepts. The word is a name in that case.
@@ -125,6 +125,10 @@ class LalrParser:
         self.states.pop()
         self.symbols.pop()
 
+    def next_token(self) -> str:
+        """Read the next token in the present state, and return its kind."""
+        return _next_token(self.lexer, self._lark)
+
     def reduce_defaults(self) -> None:
         """Perform the reductions that apply to every lookahead, which closes complete rules."""
 
@@ -162,6 +166,25 @@ class _Lookahead:
     @property
     def type(self) -> str:
         return self._choose()
+
+
+def _next_token(lexer: Lexer, lark: Any) -> str:
+    """Read a token. Where two expressions adjoin, a space before a bracket or a sign parts them.
+
+    `eventually within limit (a or b)` thus has a condition, and `within max(a, b) c` has a call.
+    """
+    states = lark.state_stack
+    row = _ROWS[states[-1]]
+    has_ended = "DOT" in row and "NUMBER" in row and lexer.is_next_apart()
+    if has_ended and _advance(_recognizer(states), ["NUMBER"]):
+
+        def lookahead() -> str:
+            return _NO_TERMINAL if _ROWS[states[-1]]["NUMBER"][0] is Shift else "NUMBER"
+
+        with suppress(UnexpectedToken):
+            lark.feed_token(_Lookahead(lookahead))
+        lexer.operand_end, row = lexer.end, _ROWS[states[-1]]
+    return lexer.next(row)
 
 
 def _is_unit_rule(rule: Rule) -> bool:
@@ -262,7 +285,7 @@ def accepts_line(head: list[str], lexer: Lexer) -> bool:
     """Return whether the tokens of `lexer` and a newline can follow `head` in a file."""
     recognizer = _recognizer()
     _advance(recognizer, head)
-    while (kind := lexer.next(_ROWS[recognizer.position])) != END:
+    while (kind := _next_token(lexer, recognizer)) != END:
         if not _advance(recognizer, [kind]):
             return False
     return _advance(recognizer, ["_NL"])

@@ -60,6 +60,9 @@ _COUNT_ENDS = re.compile(r"[ \t]*(?:times[ \t]*\{|[+*/.]|-[ \t])")
 _VALUE_FOLLOWS = re.compile(r"[ \t]*=(?!=)")
 """What distinguishes the name of an argument, as in `f(all = true)`, from a keyword."""
 _AFFIX = re.compile(_PATTERNS["AFFIX"])
+_VALUE_CONTINUES = re.compile(r"[(\[]|[ \t]*-")
+"""What distinguishes `reached[0]` and `exec - 1`, with variables of these names, from a string."""
+_SET_APART = re.compile(r"[ \t]+(?:[(\[{]|-[^\s>])")
 _DASHED = re.compile(_PATTERNS["DASHED"])
 _REQUIREMENT = re.compile(rf"[ \t]*({REQUIREMENT_ID})")
 _LINE_BREAK = re.compile(r"\s*")
@@ -149,6 +152,8 @@ class Lexer:
         self.closed: tuple[str, int] | None = None
         """The bracket that the current token closed."""
         self.comments: list[Comment] = []
+        self.operand_end = -1
+        """The last offset at which a space has ended an expression before another one."""
         self.unopened: set[int] = set()
         """The line ends at which the lexer inserts a missing `{`."""
 
@@ -176,6 +181,10 @@ class Lexer:
                 return self._other(match, kind or "", row)
             match = _MASTER.match(self.text, self.position, self.limit)
         return self._at_end()
+
+    def is_next_apart(self) -> bool:
+        """Return whether a space and then a bracket or a sign follow, as in `5s (a or b)`."""
+        return _SET_APART.match(self.text, self.position, self.limit) is not None
 
     def as_name(self) -> bool:
         """Reclassify the current keyword as a name. Return False if the token is not a keyword."""
@@ -218,6 +227,8 @@ class Lexer:
             return bool(self.brackets) and self.brackets[-1][0] == "LPAR"
         if kind in ("STEPS", "AFTER") and self.kind in ("_NL", "LBRACE") and "TOGETHER" in row:
             return not _OPERAND_FOLLOWS.match(self.text, end)
+        if kind in ("EXEC", "REACHED"):
+            return bool(_VALUE_CONTINUES.match(self.text, end))
         if kind in ("TAGS", "XFAIL") and self.kind == "BAR":
             return not _MARK_FOLLOWS.match(self.text, end)
         if kind == "SET" or (kind == "TO" and self.text[self.start : self.end] == "->"):

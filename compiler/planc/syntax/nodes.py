@@ -202,8 +202,8 @@ class Measure(Node):
     workload: Name | None = None
     target: Expr | None = None
     """For `memory growth of T`, `open files of T` and `... of metric S of T`."""
-    metric: Text | None = None
-    labels: Record | None = None
+    metric: Expr | None = None
+    labels: Expr | None = None
 
 
 Expr = (
@@ -227,7 +227,7 @@ class ClientCall(Node):
 
 class DialogueSend(Node):
     json: Expr | None = None
-    body: Text | None = None
+    body: Expr | None = None
     when: Expr | None = None
     every: Expr | None = None
 
@@ -247,10 +247,10 @@ class HttpCall(Node):
 
     form: ClassVar[str] = "http"
     method: str
-    url: Text
-    headers: tuple[tuple[Text, Text], ...] = ()
+    url: Expr
+    headers: tuple[tuple[Expr, Expr], ...] = ()
     json: Expr | None = None
-    body: Text | None = None
+    body: Expr | None = None
     timeout: Expr | None = None
     port: Name | None = None
     origin: Expr | None = None
@@ -261,7 +261,7 @@ class HttpCall(Node):
 
 class ExecCall(Node):
     form: ClassVar[str] = "exec"
-    command: Text
+    command: Expr
     on: Expr | None = None
 
 
@@ -271,7 +271,7 @@ class GrpcCall(Node):
     form: ClassVar[str] = "grpc"
     method: Text
     message: Expr | None = None
-    headers: tuple[tuple[Text, Text], ...] = ()
+    headers: tuple[tuple[Expr, Expr], ...] = ()
     until: Expr | None = None
     file: Text | None = None
     """The `.proto` file of a probe. An operation uses that of its client."""
@@ -283,7 +283,7 @@ class TcpCheck(Node):
 
 
 class LogCheck(Node):
-    pattern: Text
+    pattern: Expr
 
 
 class CallOutcome(Node):
@@ -409,7 +409,7 @@ class WaitUntil(Node):
 
 
 class Mark(Node):
-    name: Text
+    name: Expr
 
 
 class Together(Node):
@@ -468,7 +468,7 @@ class KnownHarm(Node):
     harm: Name
     client: Name
     operation: Name
-    table: Text | None
+    table: Expr | None
     reason: Text | None
     verb: str = "xfail"
     """It is "xfail", "allow" or "expect"."""
@@ -510,7 +510,7 @@ class Version(Node):
     service: Name | Attribute | None = None
     settings: tuple[Setting, ...] = ()
     """The settings `image`, `build`, `env`, `param` and `arg`."""
-    name: Text | None = None
+    name: Expr | None = None
 
 
 class Trigger(Node):
@@ -520,7 +520,7 @@ class Trigger(Node):
     subject: Expr | None
     """None stands for `it`."""
     verb: str
-    label: Text
+    label: Expr
     peer: Expr | None = None
     occurrence: Expr | None = None
 
@@ -536,7 +536,7 @@ class Fault(Node):
     """The fault's argument: a duration, spread, percentage, bandwidth, size, bit count, flap
     period, or signal name as a string.
     """
-    pattern: Text | None = None
+    pattern: Expr | None = None
     duration: Expr | None = None
     every: Expr | None = None
     version: Version | None = None
@@ -557,8 +557,8 @@ class Window(Node):
     """`kind`: during faults, outside faults, before faults, after heal, between."""
 
     kind: str
-    start: Text | None = None
-    end: Text | None = None
+    start: Expr | None = None
+    end: Expr | None = None
 
 
 class ExpectCondition(Node):
@@ -606,17 +606,19 @@ class ExpectSchema(Node):
 class ExpectNoLogLine(Node):
     """`no log line of T matches S ignoring case`, with an optional window and excluded windows."""
 
-    pattern: Text
+    pattern: Expr
     target: Expr | None = None
     ignoring_case: bool = False
     window: Window | None = None
     excepted: tuple[Window, ...] = ()
+    search: str = "matches"
+    """It is "matches", "contains", "starts with" or "ends with"."""
 
 
 class ExpectReached(Node):
     """`reached S of T`, with an optional window."""
 
-    name: Text
+    name: Expr
     target: Expr | None = None
     window: Window | None = None
 
@@ -718,14 +720,14 @@ class Tolerates(Node):
     """`tolerates crash, slow disk with 2 down`. The name of a fault may have several words."""
 
     faults: tuple[Name, ...]
-    down: Number | None = None
+    down: Expr | None = None
 
 
 class FileLine(Node):
     """`file "a.conf" = "TEXT"`, or `file "a.conf" from "PATH"`."""
 
-    path: Text
-    text: Text | None
+    path: Expr
+    text: Expr | None
     source: Text | None = None
     mode: Number | None = None
 
@@ -840,12 +842,12 @@ class NormalLinks(Node):
 
 class RedisCommand(Node):
     form: ClassVar[str] = "redis"
-    words: tuple[Expr, ...]
+    words: Expr
 
 
 class TcpLine(Node):
     form: ClassVar[str] = "line"
-    line: Text
+    line: Expr
     until: Expr | None = None
 
 
@@ -1041,8 +1043,8 @@ class MockReply(Node):
     probability: Expr | None
     status: Expr | Forwarding
     json: Expr | None = None
-    text: Text | None = None
-    headers: tuple[tuple[Text, Text], ...] = ()
+    text: Expr | None = None
+    headers: tuple[tuple[Expr, Expr], ...] = ()
     after: Expr | None = None
     cut: Expr | None = None
     times: Expr | None = None
@@ -1051,7 +1053,7 @@ class MockReply(Node):
 
 class MockRoute(Node):
     method: str
-    path: Text
+    path: Expr
     replies: tuple[MockReply, ...]
 
 
@@ -1106,7 +1108,7 @@ class ClientTls(Node):
     """`tls 1.2 as "alice" expired`."""
 
     version: str | None
-    name: Text | None
+    name: Expr | None
     certificate: str | None
 
 
@@ -1120,7 +1122,7 @@ class ClientToken(Node):
 class Client(Node):
     name: Name
     protocol: str
-    reference: Text | None
+    reference: Expr | None
     """The string after the protocol, as in `over python "module:Class"`."""
     port: Name | None
     body: tuple[Operation | Ids | ClientTls | ClientToken | Setting | Broken, ...]
@@ -1158,7 +1160,7 @@ class ScheduleStep(Node):
     """A step of a schedule: `late "commit"`."""
 
     session: str
-    query: Text
+    query: Expr
     returns: Expr | None
 
 

@@ -25,7 +25,6 @@ _MAX_PASSES = 8
 _STRING_OR_COMMENT = re.compile(r'["#]')
 _CONTINUATION = re.compile(r"(?:\s|#[^\n]*+)*+(?:and|or|else)\b")
 _GROUP = re.compile(r"<(\w+)>")
-_SPECIAL_IN_PATTERNS = frozenset(".^$*+?()[]|")
 
 
 def standard_text(source: SourceFile) -> StandardText | None:
@@ -116,11 +115,8 @@ def _expand(template: str, found: re.Match[str], line: list[Character]) -> list[
     for index, piece in enumerate(_GROUP.split(template)):
         if index % 2 == 0:
             result += [Character(each, start, end) for each in piece]
-            continue
-        for each in line[found.start(piece) : found.end(piece)]:
-            if piece == "literal" and each.text in _SPECIAL_IN_PATTERNS:
-                result += [each._replace(text="\\")] * 2
-            result.append(each)
+        else:
+            result += line[found.start(piece) : found.end(piece)]
     # A statement must cover its last word, also if the standard form has no such word.
     result[-1] = result[-1]._replace(end=end)
     return result

@@ -78,7 +78,7 @@ def _read(reader: LalrParser, base: int) -> bool:
     """Feed all tokens of a line, then reduce the complete rules above stack position `base`."""
     lexer = reader.lexer
     try:
-        while (kind := lexer.next(reader.row)) not in (END, UNCLOSED):
+        while (kind := reader.next_token()) not in (END, UNCLOSED):
             if not reader.accepts(kind):
                 return False
             reader.feed(kind, lexer.value, lexer.start, lexer.end)

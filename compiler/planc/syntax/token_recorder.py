@@ -15,6 +15,8 @@ class Token(NamedTuple):
     text: str
     start: int
     end: int
+    is_apart: bool = False
+    """Whether it needs the space before it, without which it would continue an expression."""
 
 
 class RecordingLexer(Lexer):
@@ -34,7 +36,8 @@ class RecordingLexer(Lexer):
         while tokens and tokens[-1].start >= start:
             tokens.pop()
         if kind not in _NOT_RECORDED:
-            tokens.append(Token(kind, self.text[start : self.end], start, self.end))
+            is_apart = self.operand_end == self.previous_end
+            tokens.append(Token(kind, self.text[start : self.end], start, self.end, is_apart))
         return kind
 
 

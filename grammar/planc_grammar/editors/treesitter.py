@@ -69,6 +69,24 @@ module.exports = grammar({
   // '{' is listed only so that the scanner knows where a block can start.
   externals: $ => [$._newline, $._row, $.quantity, $.percentile, '{', $._error_sentinel],
 
+  // Where two expressions adjoin, a space tells planc whether a bracket or a sign continues the
+  // first. This parser tries both, and keeps the reading with which the line is complete.
+  conflicts: $ => [
+    [$.exec_call, $.soft_name],
+    [$.python_call, $.soft_name],
+    [$.client_token, $.soft_name],
+    [$._range, $._binary_sum],
+    [$._signed, $._function_call_postfix],
+    [$._signed, $._index_postfix, $.slice],
+    [$.expect_reached, $.soft_name],
+    [$.operation, $._key],
+    [$._target, $._function_call_postfix],
+    [$._target, $._index_postfix, $.slice],
+    [$.range_of, $._binary_sum],
+    [$.spread, $._binary_sum],
+    [$.forwarding, $.status_word],
+  ],
+
   rules: {
 """
 

@@ -48,7 +48,7 @@ class Project:
         shutil.copytree(SYSTEM, root / "plans")
         (root / "planc.yaml").touch()
 
-    def run(self, plans: Sequence[str]) -> Iterator[Observed]:
+    def run(self, plans: Sequence[str], *, executes: bool = True) -> Iterator[Observed]:
         """Run the scenario of each plan, with the defect that its `catches` names."""
         for file in [*self.root.glob("plans/case*"), *self.root.glob("generated/test_case*")]:
             file.unlink()
@@ -68,7 +68,9 @@ class Project:
                     (observed.errors if is_error else observed.warnings).add(each.span.line)
                     observed.messages.append(f"{each.span.line}: {each.code} {each.message}")
             if not observed.errors:
-                self._execute(file, ",".join(defects_of(text)), observed)
+                observed.verdict = "compiled"
+                if executes:
+                    self._execute(file, ",".join(defects_of(text)), observed)
             yield observed
 
     def _execute(self, file: Path, defects: str, observed: Observed) -> None:

@@ -56,7 +56,7 @@ scenario: let r = shop.show(1) => let r = call shop.show(1)
 scenario: call shop.show(1) until code == 200 within 5s => within 5s call shop.show(1) has code
 scenario: eventually within 5s { expect n1.running } => eventually within 5s n1.running
 scenario: http GET "/me" on n1 => http GET "{url(n1)}/me"
-scenario: http GET "http://a/" headers { A: found.id, B: "c" } => header A "{found.id}" header B "c"
+scenario: http GET "http://a/" headers { A: found.id, B: "c" } => header A found.id header B "c"
 scenario: repeat 5 times call shop.drop(1) => repeat 5 times { call shop.drop(1) }
 scenario: wait patience => wait other.patience
 scenario: warm_up() => use "unused.plan"

@@ -53,6 +53,9 @@ class ReplayLexer:
         kind, self.value = next(self.rest, (END, ""))
         return kind
 
+    def is_next_apart(self) -> bool:
+        return False
+
     def as_name(self) -> bool:
         return False
 

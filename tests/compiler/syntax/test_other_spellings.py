@@ -58,7 +58,6 @@ CHECKS = [
     ("call api.get(?) has code is 4xx", "call api.get(?) has code in 400..499", "499", "500"),
     ('expect r.text does not contain "?"', 'expect r.text not contains "?"', "z#", "body"),
     ('expect r.headers has "?"', 'expect r.headers contains "?"', "X-Cache", "X-Other"),
-    ('expect no log line contains "?.b"', r'expect no log line matches "?\\.b"', "serv", "a"),
     ("set x += 2\nexpect x == ?", "set x = x + 2\nexpect x == ?", "3", "2"),
     ("x -= r\nexpect x == ?", "set x = x - r\nexpect x == ?", "0", "1"),
     ("kill n1\nexpect n1.running == ?", "crash n1\nexpect n1.running == ?", "false", "true"),
@@ -103,7 +102,7 @@ def test_the_tree_and_the_formatted_text_are_those_of_the_standard_form():
         plan_with(*(row[column].replace("?", row[2]) + "  # why" for row in CHECKS))
         for column in (0, 1)
     )
-    standard = standard.replace("auth basic", "auth").replace("body data", 'body "{data}"')
+    standard = standard.replace("auth basic", "auth")
 
     tree, errors = parse(from_text(written))
     chunk = Chunk(written)

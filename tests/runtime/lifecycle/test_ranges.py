@@ -9,8 +9,8 @@ CLUSTER = service("app") + "cluster c { nodes 1 of app }\n"
 
 
 def test_a_range_that_nothing_draws_from_is_an_error(project):
-    text = CLUSTER + "let gap = 1ms..6ms\nworkload w on c { client dns; think gap }"
-    assert "a single value is needed" in project.run(text, "run w for 1s").because
+    text = CLUSTER + "steps up(limit) { eventually within limit n1.running }"
+    assert "a single value is needed" in project.run(text, "up(1s..2s)").because
 
 
 def test_a_wait_draws_its_duration(project):

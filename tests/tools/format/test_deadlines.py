@@ -17,9 +17,9 @@ def plan(line: str) -> str:
     ("written", "canonical"),
     [
         ("eventually n1.running within 5s", "eventually within 5s n1.running"),
-        ("eventually a within 2 * b # c", "eventually within (2 * b) a # c"),
+        ("eventually a within 2 * b # c", "eventually within 2 * b a # c"),
         ("eventually (a or b) within lib.patience", "eventually within lib.patience (a or b)"),
-        ("eventually a within (b) + (c)", "eventually within ((b) + (c)) a"),
+        ("eventually a within (b) + (c)", "eventually within (b) + (c) a"),
         ("eventually a\n      and b within 5s", "eventually within 5s a\n      and b"),
         ("invariant eventually a within 5s", "invariant eventually within 5s a"),
         ("wait until within 5s n1.running", "wait until n1.running within 5s"),

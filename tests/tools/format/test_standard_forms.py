@@ -89,7 +89,6 @@ def test_the_formatter_writes_the_standard_form_and_diff_sees_no_change(plans, t
     [
         ("8000", '\n  ready   GET "/up"', '\n  ready   GET "/up" within 10s'),
         ("8000", "\n  ready   tcp on http  # up", "\n  ready   tcp on http within 10s  # up"),
-        ('"/items/{id}"', " header If-Match id", ' header If-Match "{id}"'),
     ],
 )
 def test_declarations_have_standard_forms(place, line, standard_line, tmp_path):

@@ -20,7 +20,7 @@ class RequestContext:
     operation: n.Operation
     scope: Scope
     """The names that the request can use, including the operation's parameters."""
-    schema: n.Text | None = None
+    schema: n.Expr | None = None
     """The string after the client's protocol, such as the path of a `.proto` file."""
 
     @property
@@ -51,3 +51,20 @@ def parameters_in(part: object) -> frozenset[str]:
     """Return the names of the operation parameters that a part of the model uses."""
     references = (each for each in m.walk(part) if isinstance(each, m.Reference))
     return frozenset(each.name for each in references if each.means == "parameter")
+
+
+def items_of(
+    resolver: ExpressionResolver, value: m.Expression, what: str
+) -> tuple[m.Expression, ...]:
+    """Return the items of a list that makes up a request, whose length must be known."""
+    match resolver.folded(value):
+        case m.ListOf(items=items):
+            return items
+        case m.Operator(op="+", operands=lists):
+            return tuple(item for each in lists for item in items_of(resolver, each, what))
+        case m.Constant(type="any"):
+            return ()  # It has been reported.
+    message = f"the number of {what} must be known at compile time"
+    help = "write a list in brackets, whose items can be any expressions"
+    resolver.problems.report("not-constant", value.span, message, help=help)
+    return ()

@@ -64,7 +64,7 @@ def resolve_probe(
 
 
 def resolve_call(
-    resolver: ExpressionResolver, node: n.GrpcCall, scope: Scope, line: n.Node, file: n.Text | None
+    resolver: ExpressionResolver, node: n.GrpcCall, scope: Scope, line: n.Node, file: n.Expr | None
 ) -> m.ProtocolRequest:
     """Resolve a call. `line` contains the expressions that read its response."""
     span, name = node.method.span, "".join(map(str, node.method.parts))
@@ -101,7 +101,7 @@ def _metadata(resolver: ExpressionResolver, node: n.GrpcCall, scope: Scope) -> m
         given = resolver.text(written, scope, "the name of a header")
         if not isinstance(given, m.Constant):
             lower = m.Apply(span=given.span, type="text", function="lower", arguments=(given,))
-            computed.append((lower, resolver.text(value, scope, "a header")))
+            computed.append((lower, resolver.inserted(value, scope)))
             continue
         name = str(given.value)
         if not _METADATA_NAME.fullmatch(name):
@@ -111,7 +111,7 @@ def _metadata(resolver: ExpressionResolver, node: n.GrpcCall, scope: Scope) -> m
                 f"`{name}` is not a valid name for gRPC metadata",
                 help="use letters, digits, `-`, `_` and `.`, and do not begin with `grpc-`",
             )
-        fields[name.lower()] = resolver.text(value, scope, "a header")
+        fields[name.lower()] = resolver.inserted(value, scope)
     return m.RecordOf(span=node.method.span, type="record", fields=(*fields.items(), *computed))
 
 

@@ -5,13 +5,19 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.analysis.protocols.base import ParameterPositions, RequestContext, parameters_in
+from planc.analysis.protocols.base import (
+    ParameterPositions,
+    RequestContext,
+    items_of,
+    parameters_in,
+)
 from planc.syntax import nodes as n
 
 
 def resolve(node: n.RedisCommand, context: RequestContext) -> m.RedisCommand:
-    words = tuple(context.expressions.analyse(word, context.scope) for word in node.words)
-    return m.RedisCommand(span=node.span, words=words)
+    resolver = context.expressions
+    words = resolver.typed(node.words, context.scope, "list", "a Redis command")
+    return m.RedisCommand(span=node.span, words=items_of(resolver, words, "words"))
 
 
 def parameter_positions(request: m.RedisCommand) -> ParameterPositions:

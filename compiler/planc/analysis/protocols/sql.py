@@ -8,7 +8,12 @@ from collections.abc import Sequence
 from planc import model as m
 from planc.analysis.call_resolver import with_words
 from planc.analysis.expression_resolver import ExpressionResolver
-from planc.analysis.protocols.base import ParameterPositions, RequestContext, parameters_in
+from planc.analysis.protocols.base import (
+    ParameterPositions,
+    RequestContext,
+    items_of,
+    parameters_in,
+)
 from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.sql_client_resolver import text_of
@@ -52,6 +57,10 @@ def _filter_parameters(texts: Sequence[m.Expression]) -> frozenset[str]:
 
 def _query(resolver: ExpressionResolver, node: n.SqlQuery, scope: Scope) -> m.SqlQuery:
     """Resolve a sequence of queries. Each can use the rows of the previous one."""
+    if len(node.texts) == 1 and isinstance(node.texts[0], n.Name | n.Attribute):
+        named = resolver.folded(resolver.analyse(node.texts[0], scope))
+        if named.type == "list":
+            return m.SqlQuery(span=node.span, texts=items_of(resolver, named, "queries"))
     result_scope = with_words(scope, PROTOCOLS["sql"].answer)
     resolved = []
     for position, text in enumerate(node.texts):

@@ -13,7 +13,7 @@ from planc_vocabulary.protocols import PROTOCOLS
 
 
 def resolve(node: n.TcpLine, context: RequestContext) -> m.TcpLine:
-    text = context.expressions.text(node.line, context.scope, "a line")
+    text = context.expressions.inserted(node.line, context.scope)
     until = None
     if node.until is not None:
         scope = with_words(context.scope, PROTOCOLS["tcp"].answer)

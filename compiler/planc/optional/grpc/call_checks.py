@@ -20,7 +20,7 @@ def checked_descriptors(
     resolver: ExpressionResolver,
     node: n.GrpcCall,
     name: str,
-    file: n.Text | None,
+    file: n.Expr | None,
     message: m.Expression,
     paths: dict[FieldPath, Span],
 ) -> str | None:
@@ -29,7 +29,7 @@ def checked_descriptors(
     return _check(resolver, node, name, proto, message, paths) if proto else None
 
 
-def _load(resolver: ExpressionResolver, file: n.Text | None) -> ProtoFiles | None:
+def _load(resolver: ExpressionResolver, file: n.Expr | None) -> ProtoFiles | None:
     """Load a `.proto` file, or the health protocol if there is none."""
     if file is None:
         return embedding.health_protocol()

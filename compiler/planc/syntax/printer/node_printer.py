@@ -236,8 +236,10 @@ class SyntaxPrinter:
         text += self._clauses({"returns": node.returns, "unknown when": node.unknown_when})
         return f"{node.name.id}({parameters}){text}"
 
-    def _path(self, url: n.Text, parameters: Sequence[str]) -> str:
+    def _path(self, url: n.Expr, parameters: Sequence[str]) -> str:
         """Print a path, with escapes where the parser would report a mistake, as for `?$top=5`."""
+        if not isinstance(url, n.Text):
+            return self.text(url)
         parts = [self._text_part(each) for each in url.parts]
         if fix_path("".join(parts), parameters):
             for at, each in enumerate(url.parts):

@@ -81,8 +81,10 @@ class Calls(Expressions):
     def dialogue_send(self, span: Span, children: Children) -> n.DialogueSend:
         return n.DialogueSend(span, **self.options(filter(None, children)))
 
-    def check_path(self, url: n.Text, parameters: tuple[str, ...]) -> None:
+    def check_path(self, url: n.Expr, parameters: tuple[str, ...]) -> None:
         """Report a request path that includes a host or uses another tool's parameter syntax."""
+        if not isinstance(url, n.Text):
+            return
         written = self.source.text[url.span.start : url.span.end]
         found = fix_path(written.strip('"'), parameters)
         if found is not None:
@@ -103,18 +105,9 @@ class Calls(Expressions):
     def python_call(self, span: Span, children: Children) -> n.PythonCall:
         return n.PythonCall(span, children[0], children[1] or ())
 
-    def header_name(self, span: Span, children: Children) -> n.Text:
-        name = children[0]
-        return name if isinstance(name, n.Text) else n.Text(span, (name,))
-
-    def header_call(self, span: Span, children: Children) -> n.Text:
-        """`cookie("a")` as the value of a header is short for `"{cookie("a")}"`."""
-        function, arguments = children
-        return n.Text(span, (n.Call(span, function, tuple(arguments or ())),))
-
-    def header_variable(self, span: Span, children: Children) -> n.Text:
-        """`key` as the value of a header is short for `"{key}"`."""
-        return n.Text(span, (children[0],))
+    def header_name(self, span: Span, children: Children) -> n.Expr:
+        name: str | n.Expr = children[0]
+        return n.Text(span, (name,)) if isinstance(name, str) else name
 
     def option_header(self, span: Span, children: Children) -> Option:
         return Option("headers", span, (children[0], children[1]))

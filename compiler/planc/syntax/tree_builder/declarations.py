@@ -201,6 +201,7 @@ class Declarations(Statements):
     # --- clients ---
 
     meanings = sequence
+    redis_command = node(n.RedisCommand)
     tcp_line = node(n.TcpLine)
     sql_transaction = node_with_items(n.SqlTransaction)
     named = node(n.Named)
@@ -249,9 +250,6 @@ class Declarations(Statements):
     def meant(self, span: Span, children: Children) -> tuple[n.Name | None, n.Name, n.Expr | None]:
         first, second, default = children
         return (None, first, default) if second is None else (first, second, default)
-
-    def redis_command(self, span: Span, children: Children) -> n.RedisCommand:
-        return n.RedisCommand(span, children[0].items)
 
     def sql_query(self, span: Span, children: Children) -> n.SqlQuery:
         [query_value] = children

@@ -77,9 +77,10 @@ class Expectations(Faults):
         return first or last
 
     def expect_no_log_line(self, span: Span, children: Children) -> n.ExpectNoLogLine:
-        target, _, pattern, ignoring, window, *excepted = children
+        target, search, pattern, ignoring, window, *excepted = children
+        search = " ".join(search.split())
         return n.ExpectNoLogLine(
-            span, pattern, target, ignoring is not None, window, tuple(excepted)
+            span, pattern, target, ignoring is not None, window, tuple(excepted), search
         )
 
     def expect_reached(self, span: Span, children: Children) -> n.ExpectReached:

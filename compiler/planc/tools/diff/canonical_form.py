@@ -7,10 +7,12 @@ It consists of tuples, and two forms are equal exactly if they have the same mea
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from typing import Any
 
 from planc import model as m
+from planc.analysis.constant_folding import fold
 from planc.model.base import Part
 from planc.model.blocks import definitions
 from planc.model.changes import is_choice, makes_unique_value, reads_system
@@ -82,6 +84,16 @@ _RESULT_FIELDS = {
 _BLOCKS = ("body", "otherwise")
 _MIRRORED = {">": "<", ">=": "<="}
 SYMMETRIC = {"==", "!=", "and", "or"}
+_ARITHMETIC = ("+", "-", "*", "/")
+_EXTREMES = {"min": min, "max": max}
+
+
+def _known_numbers(forms: Sequence[Form]) -> list[Any]:
+    """Return the values of forms that are all numbers, as the inlined names of a block may be."""
+    values = [
+        form[2] for form in forms if form[0] == "=" and not isinstance(form[2], str | bool | None)
+    ]
+    return values if len(values) == len(forms) else []
 
 
 class Canonicalizer:
@@ -165,6 +177,9 @@ class Canonicalizer:
         written = map(_as_field, part.operands) if _tests_presence(part) else part.operands
         operands = [self.of(each, env) for each in written]
         op = part.op
+        if op in _ARITHMETIC and (known := _known_numbers(operands)):
+            with suppress(ArithmeticError):
+                return ("=", part.type, number(fold(op, *known)))
         if op in _MIRRORED:
             op, operands = _MIRRORED[op], operands[::-1]
         if op in ("and", "or"):
@@ -175,6 +190,8 @@ class Canonicalizer:
 
     def apply(self, part: m.Apply, env: Env) -> Form:
         arguments = self.of(part.arguments, env)
+        if part.function in _EXTREMES and (known := _known_numbers(arguments)):
+            return ("=", arguments[0][1], _EXTREMES[part.function](known))
         if part.function == "all_of":
             return arguments[0]
         sides = ordered(arguments) if part.function == "group" else arguments

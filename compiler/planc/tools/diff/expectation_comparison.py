@@ -19,6 +19,7 @@ from planc.tools.diff.boundary_values import MEASURED, UNKNOWN, constant_of
 from planc.tools.diff.canonical_form import Form
 from planc.tools.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict, by_set, combine_verdicts
 from planc.tools.diff.change_collector import Differ, Scope
+from planc_vocabulary.log_searches import log_pattern
 from planc_vocabulary.measures import MEASURES
 
 _SESSIONS = ("read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads")
@@ -188,7 +189,12 @@ def compare_log_checks(
     verdicts = [*compare_coverage(differ, old.target, new.target, scope)]
     patterns = differ.forms(old.pattern, new.pattern, scope)
     before, after = (
-        ("matches", ("line",), pattern, re.IGNORECASE if each.ignoring_case else 0)
+        (
+            "matches",
+            ("line",),
+            _as_pattern(each.search, pattern),
+            re.IGNORECASE if each.ignoring_case else 0,
+        )
         for pattern, each in zip(patterns, (old, new), strict=True)
     )
     part_verdict = condition_comparison.compare_conditions(before, after)
@@ -200,6 +206,14 @@ def compare_log_checks(
     texts = (differ.old.text(old.span), differ.new.text(new.span))
     differ.add(verdict, "expectation", "the forbidden log lines", old, new, scope,
                texts=texts)  # fmt: skip
+
+
+def _as_pattern(search: str, text: Form) -> Form:
+    """Return the form of the regular expression that a search of the logs applies."""
+    match text:
+        case ("=", "text", str() as known):
+            return ("=", "text", log_pattern(search, known))
+    return text if search == "matches" else (search, text)
 
 
 def compare_reached_checks(

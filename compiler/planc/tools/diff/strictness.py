@@ -53,9 +53,32 @@ def compare_amounts(old: Form, new: Form, more: Verdict) -> Verdict | None:
         return None
     before, after = numbers(old), numbers(new)
     if before is None or after is None:
-        return DIFFERENT
+        return _compare_operands(old, new, more)
     verdicts = (by_size(x, y, more) for x, y in zip(before, after, strict=True))
     return combine_verdicts(step for step in verdicts if step is not None)
+
+
+def _compare_operands(old: Form, new: Form, more: Verdict) -> Verdict:
+    """Compare two computed amounts that differ in one operand, as `base + 1s` and `base + 5s`.
+
+    The operands of an amount are taken to be positive.
+    """
+    match old, new:
+        case ("apply", "min" | "max" as op, _, before), ("apply", other, _, after):
+            pass
+        case ("+" | "-" | "*" | "/" as op, *before), (other, *after):
+            pass
+        case _:
+            return DIFFERENT
+    removed = [each for each in before if each not in after]
+    added = [each for each in after if each not in before]
+    if op != other or len(before) != len(after) or len(removed) != 1 or len(added) != 1:
+        return DIFFERENT
+    if op in ("-", "/"):
+        if before.index(removed[0]) != after.index(added[0]):
+            return DIFFERENT
+        more = more if removed[0] == before[0] else more.mirrored
+    return compare_amounts(removed[0], added[0], more) or DIFFERENT
 
 
 def compare_offsets(old: Form, new: Form, more: Verdict) -> Verdict | None:

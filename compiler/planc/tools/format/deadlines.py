@@ -6,16 +6,18 @@ The grammar accepts both orders. The canonical ones are `eventually within D CON
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
+from itertools import pairwise
 
 from planc.syntax.nodes import Comment
 from planc.syntax.token_recorder import Token
+from planc.tools.format.spacing import OPERAND_ENDS
+from planc_grammar.terminal_sets import kinds
 
 _OPENING = frozenset({"_RECORD", "LPAR", "LSQB"})
 _CLOSING = frozenset({"RBRACE", "RPAR", "RSQB"})
-_MOMENT = re.compile(r"(?:QUANTITY|NAME|LPAR RPAR)(?: DOT NAME)*")
-"""The grammar's rule `moment`, over the tokens outside brackets."""
+_IN_OPERANDS = kinds("DOT LPAR LSQB PLUS MINUS STAR SLASH FLOOR MODULO POWER RANGE SPREAD")
+"""The tokens that can continue the grammar's rule `operand` after a value."""
 
 
 def with_canonical_deadlines(tokens: Sequence[Token], comments: Sequence[Comment]) -> list[Token]:
@@ -48,11 +50,20 @@ def _rest_of_statement(tokens: Sequence[Token], start: int) -> tuple[list[int], 
     return outer, len(tokens)
 
 
+def _operand_end(tokens: Sequence[Token], outer: list[int]) -> int | None:
+    """Return the index of the first token after an operand, given those outside its brackets."""
+    for before, index in pairwise(outer):
+        token = tokens[index]
+        is_after_value = tokens[before].kind in OPERAND_ENDS and token.kind not in _CLOSING
+        if is_after_value and (token.is_apart or token.kind not in _IN_OPERANDS):
+            return index
+    return None
+
+
 def _to_end(tokens: Sequence[Token], outer: list[int]) -> list[Token]:
-    moment = _MOMENT.match(" ".join(tokens[index].kind for index in outer[1:]))
-    if moment is None:
+    split = _operand_end(tokens, outer[1:])
+    if split is None:
         return list(tokens)
-    split = outer[len(moment[0].split())] + 1
     until = tokens[0]._replace(end=tokens[split - 1].end)
     return [until, *tokens[split:], *_at(tokens[1:split], tokens[-1].end)]
 
@@ -62,10 +73,11 @@ def _to_front(tokens: Sequence[Token], outer: list[int]) -> list[Token]:
     if split is None:
         return list(tokens)
     within, *deadline = tokens[split:]
-    if not _MOMENT.fullmatch(" ".join(tokens[index].kind for index in outer if index > split)):
+    if _operand_end(tokens, [index for index in outer if index > split]) is not None:
         deadline = [Token("LPAR", "(", 0, 0), *deadline, Token("RPAR", ")", 0, 0)]
-    last = tokens[split - 1]._replace(end=tokens[-1].end)
-    return [tokens[0], *_at([within, *deadline], tokens[0].end), *tokens[1 : split - 1], last]
+    condition = [tokens[1]._replace(is_apart=True), *tokens[2:split]]
+    condition[-1] = condition[-1]._replace(end=tokens[-1].end)
+    return [tokens[0], *_at([within, *deadline], tokens[0].end), *condition]
 
 
 def _at(tokens: Sequence[Token], offset: int) -> list[Token]:

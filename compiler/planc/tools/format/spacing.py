@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from planc.syntax.token_recorder import Token
 from planc_grammar.terminal_sets import SOFT_NAMES, kinds
 
-_OPERANDS = SOFT_NAMES | kinds(
+OPERAND_ENDS = SOFT_NAMES | kinds(
     "NAME NUMBER QUANTITY TEXT RPAR RSQB RBRACE TRUE FALSE NONE OTHERS DASHED REQUIREMENT"
 )
 """Tokens that can end an operand. A minus after one of them is binary."""
@@ -30,6 +30,8 @@ def join_tokens(tokens: Sequence[Token]) -> str:
 
 def _needs_space(tokens: Sequence[Token], index: int) -> bool:
     before, token = tokens[index - 1], tokens[index]
+    if token.is_apart:
+        return True
     if before.kind == "MINUS" and _is_unary(tokens, index - 1):
         return token.kind == "MINUS"
     if before.kind == "COLON" and _innermost_bracket(tokens, index) == "LSQB":
@@ -39,7 +41,7 @@ def _needs_space(tokens: Sequence[Token], index: int) -> bool:
     if _in_grpc_method(tokens, index - 1):
         return "SLASH" not in (before.kind, token.kind)
     if token.kind == "LPAR":
-        return before.kind not in _CALLEES or _follows_time_clause(tokens, index)
+        return before.kind not in _CALLEES
     if token.kind == "LSQB":
         return before.kind not in ("NAME", "RPAR", "RSQB", "TEXT", "RBRACE")
     return not (token.kind == "RBRACE" and before.kind in ("LBRACE", "_RECORD"))
@@ -64,15 +66,4 @@ def _in_grpc_method(tokens: Sequence[Token], index: int) -> bool:
 
 
 def _is_unary(tokens: Sequence[Token], index: int) -> bool:
-    return index == 0 or tokens[index - 1].kind not in _OPERANDS
-
-
-def _follows_time_clause(tokens: Sequence[Token], index: int) -> bool:
-    """Return whether a condition starts here, as in `eventually within patience (...)`."""
-    first = int(tokens[0].kind == "INVARIANT")
-    if tokens[first].kind not in ("EVENTUALLY", "STAYS"):
-        return False
-    start = index - 1
-    while start > 1 and tokens[start - 1].kind == "DOT":
-        start -= 2
-    return start == first + 2
+    return index == 0 or tokens[index].is_apart or tokens[index - 1].kind not in OPERAND_ENDS

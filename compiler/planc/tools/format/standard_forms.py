@@ -6,7 +6,6 @@ Both forms have the same syntax tree, and differ only in the positions of its no
     availability >= 50% during faults    availability during faults >= 50%
     call kv.read(k), in a flow of kv     call read(k)
     ready GET "/health"                  ready GET "/health" within 10s
-    header If-Match tag                  header If-Match "{tag}"
 """
 
 from __future__ import annotations
@@ -38,8 +37,6 @@ def with_standard_forms(
                 case n.Ready(within=n.Quantity() as limit) if limit.span.start == limit.span.end:
                     amount = _token("QUANTITY", f"{limit.value}{limit.unit}")
                     edits.insert(node.span.end, _token("WITHIN", "within"), amount)
-                case n.Text(parts=(n.Name() as name,)) if name.span == node.span:
-                    edits.rewrite(node.span.start, "TEXT", f'"{{{name.id}}}"')
     return edits.result()
 
 
@@ -66,11 +63,6 @@ class _TokenEdits:
         """The layout finds line breaks in the text between tokens, so these get no width."""
         placed = (each._replace(start=offset, end=offset) for each in tokens)
         self._inserted.setdefault(self.index(offset), []).extend(placed)
-
-    def rewrite(self, offset: int, kind: str, text: str) -> None:
-        """Replace the token at an offset with another one in the same place."""
-        index = self.index(offset)
-        self.tokens[index] = self.tokens[index]._replace(kind=kind, text=text)
 
     def result(self) -> list[Token]:
         found: list[Token] = []

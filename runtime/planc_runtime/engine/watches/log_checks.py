@@ -28,7 +28,6 @@ from planc_runtime.plan.node_targets import nodes_in
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_formatting import as_text
 from planc_runtime.plan.written_cells import inserted_value
-from planc_vocabulary.log_searches import log_pattern
 
 _OUTPUT_DELAY = 0.25
 """Seconds by which a line may follow the response: many servers log afterwards, and a container's
@@ -79,6 +78,8 @@ class LogChecks:
 
     def _subject(self, wanted: NoLogLine) -> tuple[str, list[ClusterNode]]:
         """Return the regular expression and the nodes. Raises Missing."""
+        from planc_vocabulary.log_searches import log_pattern
+
         scope = self.context.scope()
         value = inserted_value(wanted.pattern, scope)
         if not isinstance(value, str | bytes | Number):

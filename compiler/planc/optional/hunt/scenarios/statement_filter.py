@@ -145,7 +145,7 @@ def loads_of_faults(scenario: n.Scenario, target: n.Run) -> set[int]:
     }
 
 
-def marks_of(root: object) -> set[n.Text]:
+def marks_of(root: object) -> set[n.Expr]:
     """Return the marks that the windows in some statements need from outside."""
     windows = (each for each in walk(root) if isinstance(each, n.Window))
     own = {each.name for each in walk(root) if isinstance(each, n.Mark)}

@@ -17,8 +17,9 @@ _SELECTORS = frozenset(
 _SELECTED = re.compile(r"(?:[^{]*\{\s*)?(?:\w+\s*:\s*(?=\w))?([\w./]*)")
 
 
-def shape(text: n.Text) -> str:
-    return "".join(each if isinstance(each, str) else HOLE for each in text.parts)
+def shape(text: n.Expr) -> str:
+    parts = text.parts if isinstance(text, n.Text) else (text,)
+    return "".join(each if isinstance(each, str) else HOLE for each in parts)
 
 
 def is_write(operation: n.Operation) -> bool:

@@ -72,7 +72,7 @@ closed = planc.workload(
     "closed",
     on=store,
     client=everything.custom,
-    think=planc.between(planc.quantity("5ms"), planc.quantity("10ms")),
+    think=planc.quantity("5ms"),
     keys=planc.keys(20, "sequential"),
     values=planc.unique(),
 )
