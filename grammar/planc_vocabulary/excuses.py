@@ -240,15 +240,6 @@ LATE_WAIT = ExcuseRule(
 
 # --- explore together ---
 
-DOUBLE_CLICK = ExcuseRule(
-    "double click",
-    "A request and its exact copy may both succeed when they overlap, if they store the same as "
-    "a single call. That is harmless for archiving a note, but not for admitting a ticket.",
-    "`expect no advisory by CALL`",
-    "trial",
-    "a call and its copy both succeeded but were stored once, in {count} of {calls}; if only one "
-    "may succeed, write: expect no advisory by {first_call}",
-)
 BOOKKEEPING = ExcuseRule(
     "bookkeeping",
     "A write that meets a fault, or fails in an overlap, may leave other logs, sessions or view "

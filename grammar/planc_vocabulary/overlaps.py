@@ -14,6 +14,8 @@ JOB = "job"
 """What `expect` names for the slow job of a call. It is no keyword, because it is a common name."""
 SKIPPED = "skipped"
 """What `allow` names for a call that only runs in order, such as a login."""
+BOOKKEEPING = "bookkeeping"
+"""What `allow` names for a `GET` that remains a read although it changes a table."""
 
 
 class Incident(StrEnum):
@@ -65,7 +67,11 @@ class Harm(StrEnum):
     LOST_JOB = "lost-job"
     """A write is acknowledged, and loses a job that the service may drop or merge by design."""
     STALE_READ = "stale-read"
-    """A cached read keeps its old answer after an overlap or an incident."""
+    """A read keeps its old answer for 90 s after an overlap or an incident."""
+    SERVER_ERROR = "server-error"
+    """Two calls overlap, and one gets a server error that it gets in no serial order."""
+    WRONG_ANSWER = "wrong-answer"
+    """Two calls overlap and leave the right tables, but no serial order gives their answers."""
 
     @property
     def needs_decision(self) -> bool:
@@ -75,5 +81,5 @@ class Harm(StrEnum):
             Harm.REPEATED_EFFECT,
             Harm.ALTERED_WRITE,
             Harm.LOST_JOB,
-            Harm.STALE_READ,
+            Harm.WRONG_ANSWER,
         )

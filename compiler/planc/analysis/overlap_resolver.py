@@ -9,7 +9,7 @@ from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.known_bug_resolver import reason_of
 from planc.analysis.scope import Scope
 from planc.syntax import nodes as n
-from planc_vocabulary.overlaps import JOB, SKIPPED, UNTESTED, Harm, Incident
+from planc_vocabulary.overlaps import BOOKKEEPING, JOB, SKIPPED, UNTESTED, Harm, Incident
 
 _STEPS = (n.Let, n.CallStatement, n.Expect, n.Fault, n.Broken)
 
@@ -103,7 +103,7 @@ def _known_harm(
 ) -> m.KnownHarm | None:
     harm, operation, harms = node.harm.id, node.operation.id, [each.value for each in Harm]
     if node.verb == "allow":
-        harms += [UNTESTED, SKIPPED]
+        harms += [UNTESTED, SKIPPED, BOOKKEEPING]
     if harm not in harms and node.verb != "expect":
         message, help = f"there is no harm `{harm}`", f"the harms are {', '.join(harms)}"
         resolver.problems.unknown("unknown-harm", node.harm.span, message, harm, harms, help=help)

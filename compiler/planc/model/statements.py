@@ -182,8 +182,8 @@ class Explore(Markable):
 class KnownHarm(Markable):
     """A line of `explore together` about one call. Without `xfail`, it is an `allow`.
 
-    `harm` is a value of `Harm`, `UNTESTED`, `SKIPPED`, `ADVISORY` for `expect no advisory`, or
-    `JOB` for `expect job`, which has `seconds`.
+    `harm` is a value of `Harm`, `UNTESTED`, `SKIPPED`, `BOOKKEEPING`,
+    `ADVISORY` for `expect no advisory`, or `JOB` for `expect job`, which has `seconds`.
     """
 
     kind: Literal["known_harm"] = "known_harm"

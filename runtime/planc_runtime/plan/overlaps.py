@@ -53,7 +53,7 @@ class CallRule:
     """An `allow` line or an `expect no advisory` line of a block."""
 
     subject: str
-    """A `Harm`, `UNTESTED`, `SKIPPED` or `ADVISORY`."""
+    """A `Harm`, `UNTESTED`, `SKIPPED`, `BOOKKEEPING` or `ADVISORY`."""
     call: str
     table: str | None
 

@@ -79,22 +79,26 @@ def test_a_server_without_a_declared_port_is_crashed_between_its_commits(tmp_pat
     assert findings(summary) == ['lost-amount by kiosk.transfer in "accounts"']
 
 
-def test_a_pass_names_its_double_click_and_the_stale_read_after_an_error(tmp_path):
+def test_one_ticket_for_two_people_is_undecided_and_a_stale_read_after_an_error_is_named(tmp_path):
     summary = run(tmp_path, "", ["admit", "relabel", "label"], "isolate till")
 
     [advisory] = (each for each in summary.remarks if each.startswith("advisory"))
-    [excuse] = summary.expectations[-1].excuses
-    assert summary.verdict == "passed"
+    assert summary.verdict == "inconclusive"
+    assert "both succeed, but only one is stored" in summary.because
+    assert '`allow wrong-answer by kiosk.admit in "tickets" "REASON"`' in summary.because
     assert "`isolate till`, it gets an error, and kiosk.label then" in advisory
-    assert excuse.text.endswith("expect no advisory by kiosk.admit")
 
 
 @pytest.mark.nightly
-def test_a_line_makes_a_double_click_fail(tmp_path):
-    summary = run(tmp_path, "", ["admit"], "expect no advisory by kiosk.admit")
-
-    assert summary.verdict == "failed"
-    assert "both succeed, but only one is stored" in summary.expectations[0].measured
+@pytest.mark.parametrize(
+    ("line", "verdict"),
+    [
+        ("expect no advisory by kiosk.admit", "failed"),
+        ('allow wrong-answer by kiosk.admit in "tickets" "a second scan is harmless"', "passed"),
+    ],
+)
+def test_a_line_decides_answers_of_no_serial_order(tmp_path, line, verdict):
+    assert run(tmp_path, "", ["admit"], line).verdict == verdict
 
 
 @pytest.mark.nightly

@@ -171,18 +171,12 @@ def test_a_finding_shows_its_statements_and_its_replay_passes_on_the_fix(tmp_pat
     assert explore(tmp_path, "", block, "mariadb", arguments=replay).verdict == "passed"
 
 
-def test_a_server_error_in_an_overlap_is_an_advisory_with_a_line_that_makes_it_fail(tmp_path):
+def test_a_server_error_that_only_an_overlap_causes_fails(tmp_path):
     block, replay = ["call api.create(7)"], ("run", "--calls", "api.create,api.create")
+
     summary = explore(tmp_path, "buggy", block, arguments=replay)
-    [advisory] = (each for each in summary.remarks if each.startswith("advisory"))
-    line = advisory.rpartition(": ")[2]
 
-    [race] = races(explore(tmp_path, "buggy", [*block, line], arguments=replay))
-
-    assert (summary.verdict, "server error" in advisory) == ("passed", True)
-    assert "\n" not in advisory
-    [reported] = summary.expectations[-1].data["advisories"]
-    assert reported["evidence"] == race.evidence
+    assert findings(summary) == ["server-error by api.create"]
 
 
 def test_a_known_race_that_is_fixed_fails(tmp_path):

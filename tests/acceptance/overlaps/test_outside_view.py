@@ -224,15 +224,14 @@ def test_a_write_through_a_function_is_stopped_half_way(tmp_path):
     assert findings(summary) == ['lost-amount by api.give in "cards"']
 
 
-def test_a_read_that_stays_stale_is_inconclusive_until_a_line_decides(tmp_path):
+def test_a_read_that_stays_stale_fails_without_an_incident(tmp_path):
     summary = explore(tmp_path, "", calls("lend", "copies"), "postgres")
 
-    assert summary.verdict == "inconclusive"
-    assert 'allow stale-read by api.copies "REASON"' in summary.because
+    assert findings(summary) == ["stale-read by api.copies"]
     assert "--calls api." in summary.replay
     printed = "\n".join(each.text for each in failure_lines(summary))
     files = (tmp_path / "reports/office" / name for name in ("junit.xml", "index.html"))
     for view in (printed, *(each.read_text() for each in files)):
-        for evidence in ("POST /lend", "in series:", "watched it", "usual remedy", "--calls api."):
+        for evidence in ("POST /lend", "in series:", "for 90 s", "usual remedy", "--calls api."):
             assert evidence in view
     assert "order:" in printed

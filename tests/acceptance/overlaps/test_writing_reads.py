@@ -1,10 +1,11 @@
 """A GET that changes a record is tested as a write."""
 
+import re
 import shutil
 import sys
 
 import pytest
-from tests.commands.init.test_init_command import require_sandbox
+from tests.commands.init.test_init_command import planc, require_sandbox
 
 from . import club
 from .test_explore_together import findings
@@ -53,10 +54,11 @@ scenario "no harm" {{
 """
 
 
-def explore(project, calls, *options, mode="racy", setting="ok on 302"):
+def explore(project, calls, *options, mode="racy", setting="ok on 302", allowed=()):
     require_sandbox(project)
     shutil.copy(club.__file__, project)
     lines = "\n".join(f"call member.{call}" for call in calls)
+    lines += "".join(f'\nallow bookkeeping by member.{name} "it is a read"' for name in allowed)
     plan = PLAN.format(python=sys.executable, mode=mode, setting=setting, calls=lines)
     (project / "plans").mkdir()
     (project / "plans/club.plan").write_text(plan)
@@ -79,16 +81,41 @@ def test_the_race_of_a_get_is_found(tmp_path, name, arguments):
     assert findings(summary) == [f'duplicate by member.{name} in "tickets"']
 
 
-def test_a_first_visit_a_log_a_token_and_a_count_of_views_are_no_writes(tmp_path):
-    calls = ["enter()", "away()", "profile()", "news()", "form()", "ticket()"]
+def test_a_line_keeps_a_log_a_token_or_a_count_of_views_from_being_a_write(tmp_path):
+    reads = ["enter", "away", "profile", "news", "form"]
+    calls = [f"{name}()" for name in (*reads, "ticket")]
 
-    summary = explore(tmp_path, calls, mode="locked")
+    summary = explore(tmp_path, calls, mode="locked", allowed=reads)
 
     assert summary.verdict == "passed"
     assert set(summary.expectations[-1].data["writes"]) == {"member.publish", "member.ticket"}
-    printed = [each for each in summary.remarks if not summary.is_routine(each)]
-    reads = "member.enter, member.away, member.profile, member.news, member.form;"
-    assert any(reads in each for each in printed)
+    assert any("the plan allows their bookkeeping: member.enter" in e for e in summary.remarks)
+
+
+def test_a_get_that_counts_is_a_write_without_that_line(tmp_path):
+    summary = explore(tmp_path, ["profile()"], "--calls", "member.profile,member.profile")
+
+    assert findings(summary) == ['lost-update by member.profile in "members"']
+    assert "allow bookkeeping by member.profile" in summary.expectations[0].evidence[-2]
+
+
+def test_init_writes_that_line_and_keeps_a_read_that_follows_a_write(tmp_path):
+    require_sandbox(tmp_path)
+    shutil.copy(club.__file__, tmp_path)
+    paths = ("news", "profile", "download", "guest-pass", "calm", "calm")
+    gets = "".join(f"urlopen(url + '/{path}')\n" for path in paths)
+    (tmp_path / "use.py").write_text(
+        "import os\nfrom urllib.request import urlopen\nurl = os.environ['PLANC_URL']\n"
+        f"{gets}urlopen(url + '/posts', b'')\nurlopen(url + '/calm')\n"
+    )
+
+    command = f"{sys.executable} club.py"
+    status, output = planc(tmp_path, "init", "--command", command, "--record", "python3 use.py")
+
+    assert status == 0, output
+    plan = (tmp_path / "plans/service.plan").read_text()
+    assert re.findall(r'allow bookkeeping by \S+ in "(\w+)"', plan) == ["visits", "members"], plan
+    assert len(re.findall(r"call \S+calm", plan)) == 2, plan
 
 
 def test_two_requests_without_a_cookie_may_get_a_cart_each(tmp_path):

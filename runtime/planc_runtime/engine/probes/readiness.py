@@ -16,6 +16,7 @@ from planc_runtime.engine.nodes.http_request_builder import describe_request, qu
 from planc_runtime.engine.nodes.log_tail import excerpt, first_error, read_end
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed
+from planc_runtime.engine.nodes.restart_state import UNPROBED_START
 from planc_runtime.engine.nodes.start_report import command_of, describe_start
 from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.nodes.topology import OBSERVER
@@ -100,6 +101,15 @@ class Readiness:
     """For each cluster and service, the first node that has passed its probe."""
     _not_listening: set[str] = field(default_factory=set)
     """The nodes that opened none of their optional ports."""
+    _servers: set[str] = field(default_factory=set)
+    """The nodes that have been seen with an open port."""
+
+    def listens(self, node: ClusterNode) -> bool:
+        """Return whether a node has an open port. Without a probe, its next start awaits one."""
+        if not (isinstance(self.world, ReportsListeners) and self.world.listeners(node.machine)):
+            return False
+        self._servers.add(node.machine)
+        return True
 
     def _probe_of(self, node: ClusterNode) -> Ready | None:
         if node.machine in self._not_listening:
@@ -121,6 +131,11 @@ class Readiness:
         if ready is None:
             if isinstance(node.node, HasImageReadiness) and node.machine not in self._not_listening:
                 await node.node.wait_until_listening()
+            end = self.context.now() + UNPROBED_START
+            while node.machine in self._servers and node.running and self.context.now() < end:
+                if self.listens(node):
+                    break
+                await asyncio.sleep(PAUSE)
             return
         if ready.after_port and isinstance(node.node, HasImageReadiness):
             await node.node.wait_until_listening(ready.after_port)

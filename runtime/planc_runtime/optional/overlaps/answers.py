@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Hashable, Iterator, Mapping
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from functools import partial
 from typing import Any
 from urllib.parse import urlsplit
@@ -20,6 +20,19 @@ Leaves = dict[Path, list[str]]
 _LENGTH = "<length>"
 _MAX_DEPTH = 16
 _STRUCTURED = (Mapping, list, tuple, int, float)
+
+
+class _Sorted(list[str]):
+    """The values at one path. Their order is not compared, but evidence shows it."""
+
+    def __init__(self, values: Sequence[str] = ()) -> None:
+        super().__init__(sorted(values))
+        self.in_order = values
+
+
+def in_order(values: Sequence[str]) -> Sequence[str]:
+    """Return some values of `leaves_of` in the order of their response."""
+    return values.in_order if isinstance(values, _Sorted) else values
 
 
 class Acknowledgement:
@@ -106,7 +119,7 @@ def leaves_of(reply: Reply) -> Leaves:
     if is_served(reply):
         for path, value in _leaves(_document(reply), ()):
             leaves[path].append(text_of(value))
-    return {path: sorted(values) for path, values in leaves.items()}
+    return {path: _Sorted(values) for path, values in leaves.items()}
 
 
 def values_in(reply: Reply) -> set[str]:

@@ -78,10 +78,6 @@ class Bookkeeping:
         is_shown = any(table in tables and tables <= candidates for tables in self._shown)
         return table in candidates and not is_shown
 
-    def may_be_log(self, table: str, rows: Sequence[Row]) -> bool:
-        """Return whether there are new rows, and they are texts that keep no call's argument."""
-        return bool(rows) and table not in self._keep_input and all(map(_may_be_note, rows))
-
     def learn_shown(self, change: Change, values: Collection[str]) -> None:
         """Take a new row for a record if its key is among the values that a response reveals."""
         earlier = {str(cell) for _, row in change.rows.values() for cell in (row or {}).values()}
@@ -123,6 +119,11 @@ class Bookkeeping:
     def histories(self) -> set[str]:
         """The tables to which several operations add rows."""
         return {table for table, count in self._appenders.items() if count > 1}
+
+    def is_session(self, place: Place) -> bool:
+        """A table of users may hold a token too, so the cells of other tables are no session."""
+        is_opened = place.table in self._sessions and place.aspect is Aspect.ADDED
+        return is_opened or place.table in self.keyed_by_credential
 
     def is_stamp(self, place: Place) -> bool:
         return place in self._changed_by_reads or (place.table, place.column) in self._stamps
@@ -219,6 +220,24 @@ def _may_be_note(row: Row) -> bool:
     """Return False for a row of numbers and references, such as a vote or a refund."""
     cells = [cell for cell in row.values() if cell not in (None, "", NOW)]
     return not cells or any(isinstance(cell, str) and not is_generated(cell) for cell in cells)
+
+
+def tables_like_bookkeeping(change: Change, shown: Collection[str]) -> set[str]:
+    """Return where a change only sets times, adds 1 or adds texts, none of which is `shown`.
+
+    No verdict rests on this. `planc init` proposes a line for it, which a reviewer sees.
+    """
+
+    def is_like_bookkeeping(place: Place) -> bool:
+        if place.aspect is Aspect.CELL:
+            is_count = change.facts[place] == 1 and str(change.value_at(place)) not in shown
+            return is_count or (place.table, place.column) in change.stamped
+        if not (rows := change.added.get(place.table)) or place.aspect is Aspect.REMOVED:
+            return False
+        values = [*change.new_ids.get(place.table, ()), *(e for row in rows for e in row.values())]
+        return all(map(_may_be_note, rows)) and not any(str(each) in shown for each in values)
+
+    return change.tables - {each.table for each in change.facts if not is_like_bookkeeping(each)}
 
 
 def _has_amount(row: Row) -> bool:

@@ -81,12 +81,12 @@ class BrokenReads:
 
 
 def distinct(reads: Sequence[Entry]) -> list[Entry]:
-    """A recording opens one page again and again, each time for another value on it."""
+    """A recording repeats a read after each write, and opens one page for each value on it."""
     found: dict[object, Entry] = {}
     for read in reads:
         call = read.call
         action = call.client.operations[call.operation].action
-        request: object = read
+        request: object = call.name, call.nodes, call.host, repr(call.values)
         if isinstance(action, Http) and call.is_declared_read and is_page(read.reply):
             headers = tuple((name, describe(value)) for name, value in action.headers.items())
             request = call.client, call.nodes, describe(action.path), headers, repr(call.values)

@@ -1,7 +1,7 @@
 """The entries in which Redis keeps the answer to a read, and the time at which they expire.
 
-planc only watches Redis and asks it. Where it cannot tell which entry has the answer, the caller
-has to wait for the expiry.
+planc only watches Redis and asks it. A lifetime is only an upper bound, because a service may keep
+an entry's age in its value. Unless the entry is certain to end in time, planc therefore waits.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ import asyncio
 import os
 import re
 from collections import defaultdict
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from contextlib import AsyncExitStack, asynccontextmanager, closing, suppress
 from dataclasses import dataclass, field
 from math import inf
@@ -19,13 +19,16 @@ from typing import Any, NamedTuple
 from planc_runtime.clients.credentials import of_launch
 from planc_runtime.clients.redis_protocol import ErrorString, ReplyParser, encode_command
 from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.stopwatch import spends
 from planc_runtime.interfaces.backend import ReportsListeners
+from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR
 from planc_runtime.optional.overlaps.runs import Runner
 from planc_runtime.optional.overlaps.services import Services
 from planc_runtime.optional.overlaps.stages import Entry, Stage
+from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.products import REDIS
 
-_TIMEOUT, _CHUNK = 5.0, 1 << 16
+_TIMEOUT, _POLL, _CHUNK = 5.0, 1.0, 1 << 16
 _FETCHES = frozenset({"GET", "MGET", "HGET", "HMGET", "HGETALL", "LRANGE", "SMEMBERS", "EXISTS"})
 _DATABASE = re.compile(r"\[(\d+) ")
 _WORD = re.compile(r'"((?:[^"\\]|\\.)*)"')
@@ -62,28 +65,40 @@ class CacheEntries:
             if entries and first.keys() <= second.keys():
                 self._other_keys[read] = second.keys() - entries
 
-    async def expires_within(self, stage: Stage, read: Entry, seconds: float) -> bool | None:
-        """Return whether the present answer to a read ends in time, or None if that is unknown."""
-        entries, others = await self._uses_of(stage, read)
-        if not entries:
-            return None
-        if all(each.is_only_fetched and each.seconds_left <= seconds for each in entries):
-            return True
-        return False if all(each.seconds_left > seconds for each in entries + others) else None
+    @spends(Phase.REPAIRS)
+    async def await_expiry(
+        self, stage: Stage, read: Entry, is_stale: Callable[[], Awaitable[bool]]
+    ) -> None:
+        """Learn once for each read whether the old answer that an overlap has left ends in time."""
+        now = self.runner.observer.now
+        end = now() + LONGEST_REPAIR
+        while read.expires_after_overlap is None:
+            if await self.expires_within(stage, read, end - now()) or not await is_stale():
+                read.expires_after_overlap = True
+            elif now() >= end:
+                read.expires_after_overlap = False
+            else:
+                await asyncio.sleep(_POLL)
+
+    async def expires_within(self, stage: Stage, read: Entry, seconds: float) -> bool:
+        """Return whether the present answer to a read is certain to end in time."""
+        entries = await self._entries_of(stage, read)
+        return bool(entries) and all(
+            e.is_only_fetched and e.seconds_left <= seconds for e in entries
+        )
 
     async def seconds_left(self, stage: Stage, read: Entry) -> float | None:
-        """Return how long the present answer to a read stays, if a single entry has it."""
-        entries, _ = await self._uses_of(stage, read)
+        """Return how long the present answer to a read stays at most, if a single entry has it."""
+        entries = await self._entries_of(stage, read)
         is_certain = len(entries) == 1 and entries[0].is_only_fetched
         return entries[0].seconds_left if is_certain else None
 
-    async def _uses_of(self, stage: Stage, read: Entry) -> tuple[list[_Use], list[_Use]]:
-        """Send a cached read, and return how it uses its entries and its other keys."""
+    async def _entries_of(self, stage: Stage, read: Entry) -> list[_Use]:
+        """Send a cached read, and return how it uses its entries."""
         if (other_keys := self._other_keys.get(read)) is None:
-            return [], []
+            return []
         uses = await self._keys_of(stage, read)
-        entries = [use for key, use in uses.items() if key not in other_keys]
-        return entries, [use for key, use in uses.items() if key in other_keys]
+        return [use for key, use in uses.items() if key not in other_keys]
 
     async def _keys_of(self, stage: Stage, read: Entry) -> dict[_Key, _Use]:
         """Send a read, and return the keys that it names. Any refusal of Redis leaves none."""

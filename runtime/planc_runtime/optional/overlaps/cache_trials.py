@@ -9,13 +9,12 @@ from __future__ import annotations
 import asyncio
 from dataclasses import replace
 
-from planc_runtime.engine.stopwatch import spends
 from planc_runtime.optional.overlaps.cache_entries import CacheEntries
-from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR
 from planc_runtime.optional.overlaps.observer import LATE_WAIT
 from planc_runtime.optional.overlaps.points import before_commits, points_of, tables_of
 from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
 from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.server_errors import server_errors
 from planc_runtime.optional.overlaps.services import Services
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
@@ -23,13 +22,15 @@ from planc_runtime.optional.overlaps.trials import (
     Advisory,
     Alarm,
     Method,
+    Needless,
     Rank,
     Round,
     Trial,
+    Void,
     await_hold,
+    unless_missed,
 )
 from planc_runtime.optional.overlaps.views import Telltale, View, telltale_among
-from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.overlaps import Harm
 
 _WRITE = 1
@@ -39,13 +40,14 @@ _EVICTION_TIME, _COMMIT_DELAY = 0.15, 0.6
 
 
 class CacheFill:
-    """A `Subject`. Only the plan can say whether a stale entry may stay until it expires."""
+    """A `Subject`. A stale entry that expires in time is only an advisory."""
 
     def __init__(self, runner: Runner, read: Entry, write: Entry, services: Services) -> None:
         self._cache = CacheEntries(runner, services)
         self._runner, self._read, self._write = runner, read, Write(write)
         self._start = Start(max(write.works_at, read.earliest), write.needs_fresh_records)
         self._views: list[View] = []
+        self._alone: list[Run] = []
         self.entries = (read, write)
         points = (e for e in points_of(read.statements) if mentions(e.statement, tables_of(write)))
         self.pending = [Trial(Method.HOLD, Rank(Round.SECOND), e) for e in list(points)[-1:]]
@@ -60,10 +62,11 @@ class CacheFill:
         for pause in (0.0, CLOCK_STEP):
             await asyncio.sleep(pause)
             run = await runner.alone(self._start, self._write)
-            # Without incidents, only the evidence of a confirmed alarm needs the entry.
-            if runner.session.has_incidents or runner.is_patient:
+            # Only the confirmation of an alarm needs the entry.
+            if runner.is_patient:
                 await self._cache.learn(run.stage, [self._read])
             self._views += [await self._view(run.stage) for _ in range(2)]
+        self._alone = [run]
         return runner.has_worked(run)
 
     async def attempt(self, trial: Trial) -> list[Alarm]:
@@ -76,6 +79,7 @@ class CacheFill:
         hold = await watch.hold(trial.point.matcher())
         first, second = trial.first, 1 - trial.first
         calls = {first: asyncio.create_task(runner.send(stage, writes[first], first))}
+        began, held, order, miss = runner.observer.now(), None, [], None
         try:
             held = await await_hold(hold, calls[first], 0.0)
             order = [(first, each) for each in watch.statements]
@@ -85,19 +89,26 @@ class CacheFill:
             calls[second] = asyncio.create_task(runner.send(stage, writes[second], second))
             await asyncio.wait([calls[second]], timeout=LATE_WAIT)
             order += [(second, each) for each in watch.statements[len(order) :]]
+        except Void as void:
+            miss = void
+            calls[second] = asyncio.create_task(runner.send(stage, writes[second], second))
         finally:
+            held_for = runner.observer.now() - began
             await hold.release()
             replies = await asyncio.gather(*(calls[each] for each in sorted(calls)))
         run = await runner.conclude(stage, writes, replies)
         alarm = Alarm(Harm.STALE_READ, self._read, trial, run, (), {}, order, held)
-        alarms = alarm.of_violations(await runner.violations(run))
-        if not alarms and (telltale := await self._lasting_telltale(run)):
-            lifetime = await self._cache.seconds_left(run.stage, self._read)
-            telltale = telltale._replace(seconds_left=lifetime)
-            kind = Advisory.REPAIRED if await self._expires(run) else alarm.kind
-            alarms.append(replace(alarm, kind=kind, telltale=telltale))
+        alarms = alarm.of_violations(await runner.violations(run)) or await self._stale_read(alarm)
+        alarms += await server_errors(runner, alarm, self._alone, held_for)
         await self._empty_cache()
-        return alarms
+        return unless_missed(
+            alarms, miss or (None if alarms or self._is_stored(run) else Needless())
+        )
+
+    def _is_stored(self, run: Run) -> bool:
+        """Without a write, no answer is old. That of the read itself may have any form."""
+        outcome = self._runner.outcome(run)
+        return outcome.acknowledged[_WRITE] and bool(outcome.facts)
 
     async def _empty_cache(self) -> None:
         """The write removes the entry, and the next restore does not bring it back."""
@@ -107,26 +118,25 @@ class CacheFill:
     async def _view(self, stage: Stage) -> View:
         return {self._read: await self._runner.sender.send(stage.call_of(self._read))}
 
-    @spends(Phase.REPAIRS)
-    async def _expires(self, run: Run) -> bool:
-        """A block with incidents gives an entry the same time here as after one of those."""
-        runner, now = self._runner, self._runner.observer.now
-        end = now() + LONGEST_REPAIR * (runner.is_patient and runner.session.has_incidents)
-        while not self._read.expires and now() < end:
-            expires = await self._cache.expires_within(run.stage, self._read, end - now())
-            if expires is not None:
-                self._read.expires = expires
-                break
-            await asyncio.sleep(LATE_WAIT)
-            self._read.expires = not telltale_among(await self._view(run.stage), self._views)
-        return self._read.expires
+    async def _stale_read(self, alarm: Alarm) -> list[Alarm]:
+        """Only a confirmation waits for the old answer to expire."""
+        runner, read, stage = self._runner, self._read, alarm.run.stage
 
-    async def _lasting_telltale(self, run: Run) -> Telltale | None:
-        if not self._runner.has_worked(run):
-            return None
+        async def telltale() -> Telltale | None:
+            return telltale_among(await self._view(stage), self._views)
+
+        async def is_stale() -> bool:
+            return await telltale() is not None
+
         found = None
-        async for _ in self._runner.observer.while_repairable(()):
-            found = telltale_among(await self._view(run.stage), self._views)
-            if found is None or not self._runner.is_patient:
+        async for _ in runner.observer.while_repairable(()):
+            found = await telltale() if self._is_stored(alarm.run) else None
+            if found is None or not runner.is_patient:
                 break
-        return found
+        if found is None:
+            return []
+        found = found._replace(seconds_left=await self._cache.seconds_left(stage, read))
+        if runner.is_patient:
+            await self._cache.await_expiry(stage, read, is_stale)
+        kind = Advisory.REPAIRED if read.expires_after_overlap else Harm.STALE_READ
+        return [replace(alarm, kind=kind, telltale=found)]

@@ -39,6 +39,18 @@ def exact(cell: Any) -> str:
     return cell.exact if isinstance(cell, WithPresentTime) else str(cell)
 
 
+class _Unordered(str):
+    """A list whose items have been sorted, because their order is not compared."""
+
+    __slots__ = ("stored",)
+    stored: str
+
+
+def as_stored(cell: Any) -> str:
+    """Return the value that the database holds. Evidence shows no other form."""
+    return cell.stored if isinstance(cell, _Unordered) else exact(cell)
+
+
 def cells_of(row: Row) -> Row:
     """Give each field of a JSON document a cell, as in `data.title`. Numbers become Decimal."""
     return {name: cell for column, value in row.items() for name, cell in _cells(column, value, 0)}
@@ -64,6 +76,7 @@ def is_generated(key: Any) -> bool:
 
 
 def _cells(name: str, value: Any, depth: int) -> Iterator[tuple[str, Any]]:
+    stored = value
     if isinstance(value, str) and value.startswith(("{", "[")):
         with suppress(ValueError, RecursionError):
             value = json.loads(value)
@@ -74,7 +87,9 @@ def _cells(name: str, value: Any, depth: int) -> Iterator[tuple[str, Any]]:
             yield from _cells(f"{name}.{key}", item, depth + 1)
     elif isinstance(value, list):
         items = (json.dumps(each, sort_keys=True, ensure_ascii=False) for each in value)
-        yield name, f"[{', '.join(sorted(map(_without_now, items)))}]"
+        cell = _Unordered(f"[{', '.join(sorted(map(_without_now, items)))}]")
+        cell.stored = stored if isinstance(stored, str) else json.dumps(stored, ensure_ascii=False)
+        yield name, cell
         # The length shows a lost item even if the items differ in each run.
         yield f"{name}.length", Decimal(len(value))
     elif value is None or isinstance(value, bool):

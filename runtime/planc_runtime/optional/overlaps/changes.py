@@ -87,6 +87,8 @@ class Change:
     read_at: float = field(default_factory=time.time, compare=False)
     shared: set[Place] = field(default_factory=set)
     """The places outside the fresh records, which begin each run with another value."""
+    commits: Counter[str] = field(default_factory=Counter, compare=False)
+    """The statements that have made it, without literals. Those of SQLite have no text."""
 
     @property
     def tables(self) -> set[str]:

@@ -30,7 +30,7 @@ from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Method, find
 from planc_runtime.optional.overlaps.worker_start import LONGEST_START, WorkerStart
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.overlaps import ExploreTogether, KnownHarm
-from planc_vocabulary.overlaps import ADVISORY, UNTESTED, Harm
+from planc_vocabulary.overlaps import ADVISORY, BOOKKEEPING, UNTESTED, Harm
 from planc_vocabulary.phrases import plural, some_names
 from planc_vocabulary.result_kinds import (
     DIFFERENCES,
@@ -167,8 +167,13 @@ class Conclusion:
         return [(alarm, known) for alarm, known in findings if known or not alarm.is_undecided]
 
     def _undecided(self) -> list[Alarm]:
-        findings = findings_among(self.search.alarms, self.block.known)
+        alarms = [each for each in self.search.alarms if not self._is_allowed(each)]
+        findings = findings_among(alarms, self.block.known)
         return [alarm for alarm, known in findings if alarm.is_undecided and not known]
+
+    def _is_allowed(self, alarm: Alarm) -> bool:
+        allowed = self.search.tally.allowed
+        return any(alarm.is_accepted_with(each, self.block.rules) for each in allowed)
 
     def _replay(self, alarm: Alarm) -> str:
         options, summary = self.config.options, self.recorder.summary
@@ -208,9 +213,10 @@ class Conclusion:
         return [each for each in self.search.alarms if isinstance(each.kind, Harm)]
 
     def _xfails(self, finding: Alarm) -> Iterator[str]:
-        """Yield the lines that accept a finding. One cause can do several kinds of harm."""
+        """Yield the lines that accept a finding. Each certain harm of one cause has its own."""
         alike = (e for e in self._harms() if e.has_cause_of(finding) and e.kind is not finding.kind)
-        others = {each.kind: each for each in alike if not each.acceptance(self.block.known)}
+        certain = (each for each in alike if not each.is_undecided)
+        others = {each.kind: each for each in certain if not each.acceptance(self.block.known)}
         others.pop(Harm.NOT_SERIAL, None)
         for each in (*others.values(), finding):
             yield f'xfail {each.kind} {finding_text.target(each)} "REASON"'
@@ -245,7 +251,7 @@ class Conclusion:
         """Yield the alarms that neither fail nor allow a pass, each with the reason."""
         undecided = [each for each in self.search.alarms if each.is_undecided]
         for alarm in self._undecided():
-            yield alarm, finding_text.question(alarm, list(filter(alarm.has_cause_of, undecided)))
+            yield alarm, finding_text.question(alarm, undecided)
         for alarm, known in findings_among(self.search.tally.unconfirmed, self.block.known):
             alike = (each for each in self._harms() if each.kind is alarm.kind)
             if known is None and not any(map(alarm.has_cause_of, alike)):
@@ -304,13 +310,6 @@ class Conclusion:
         reads = (each.call.name for each in session.reads if each.call.may_write)
         if idle := [name for name in reads if all(gap.call != name for gap in gaps)]:
             yield f"taken for reads, because they changed no record: {some_names(idle)}"
-        if saving := [each.call.name for each in session.get_writes.reads_with_changes()]:
-            yield (
-                "taken for reads, because they only keep a count, a time, a log, a cache, "
-                f"statistics or a form's token: {some_names(saving)}; to test a GET as a write, "
-                "give its operation a parameter `other mark` and `unknown when code >= 400`, "
-                "and pass any value"
-            )
         if timed := sorted(map(_timed_text, observer.relevance.timed)):
             yield f"not tested: what a timer or an unknown job does to {some_names(timed)}"
         if silent := sorted(self.workers.silent):
@@ -336,7 +335,7 @@ class Conclusion:
             yield f"only some writes met {spared}; `planc hunt` tries the others"
         unused = (e for e in tally.listed if e.result == NOT_NEEDED)
         if needless := [f"{each.calls} under `{each.schedule}`" for each in unused]:
-            yield f"not needed, because the write does not use that service: {some_names(needless)}"
+            yield f"not needed, because they could show nothing new: {some_names(needless)}"
         if tally.void:
             yield f"{plural(tally.void, 'trial')} tested nothing: no call was held or accepted"
         if tally.behind_mutex:
@@ -347,7 +346,9 @@ class Conclusion:
         for reason in dict.fromkeys(tally.unreached_limits.values()):
             names = [e.call.name for e, own in tally.unreached_limits.items() if own == reason]
             yield f"not tried at a limit, because {reason}: {some_names(names)}"
-        for alarm in tally.allowed:
+        if gets := [each.call.name for each in session.entries.values() if each.keeps_books]:
+            yield f"taken for reads, as the plan allows their {BOOKKEEPING}: {some_names(gets)}"
+        for alarm in (*tally.allowed, *filter(self._is_allowed, self.search.alarms)):
             yield f"the plan allows {alarm.kind} {finding_text.target(alarm)}"
         if fresh := [each.call.name for each in session.writes if each.needs_fresh_records]:
             cause = session.restore_obstacle or "they behave differently after a restore"

@@ -6,12 +6,15 @@ import json
 import re
 from collections.abc import Iterator, Sequence
 from decimal import Decimal
+from itertools import zip_longest
 from math import inf
 from typing import Any
 
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.interfaces.sql_statements import SqlStatement
-from planc_runtime.optional.overlaps.cell_values import WithPresentTime
+from planc_runtime.optional.databases.contents import Row
+from planc_runtime.optional.overlaps.answers import in_order
+from planc_runtime.optional.overlaps.cell_values import as_stored
 from planc_runtime.optional.overlaps.changes import Aspect, Place
 from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR
 from planc_runtime.optional.overlaps.invariants import Violation
@@ -20,7 +23,7 @@ from planc_runtime.optional.overlaps.runs import Run
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Excuse, Method
 from planc_runtime.plan.excerpts import EXAMINED, excerpt
-from planc_vocabulary.overlaps import ADVISORY, Harm, Incident
+from planc_vocabulary.overlaps import ADVISORY, BOOKKEEPING, Harm, Incident
 from planc_vocabulary.phrases import first_few, plural, shorten
 
 _WIDTH = 74
@@ -28,6 +31,8 @@ _WIDTH = 74
 _LINE = 61
 """What it leaves for a statement. Only an UPDATE gets more, since its values show the harm."""
 _SHOWN_STATEMENTS, _STORED_STATEMENTS, _SHOWN_COLUMNS = 6, 200, 4
+_VALUE, _CONTEXT = 40, 12
+"""The characters of a value, and how many of them precede its first difference at least."""
 _COLUMN_LIST = re.compile(r"(?is)(?<=^select ).{24,}?(?= from )")
 _COMMENT = re.compile(r"(?ms)^[ \t]*--[^\n]*|/\*.*?\*/")
 _QUOTING = re.compile(r"""('[^']*')|["`]\w+["`]\.|["`]""")
@@ -50,6 +55,8 @@ _REMEDIES = {
     Harm.ALTERED_WRITE: "make each step safe to repeat, and answer with an error if one fails",
     Harm.LOST_JOB: "store the job in the write's transaction, as in an outbox, until it is done",
     Harm.STALE_READ: "put the row's version into the cache's key, or store only newer versions",
+    Harm.SERVER_ERROR: "catch the conflict, and then retry or refuse the call",
+    Harm.WRONG_ANSWER: "answer with what the statement that makes the change returns",
 }
 _INCIDENT_REMEDIES = {
     Harm.PARTIAL_WRITE: "answer only after a commit that is durable",
@@ -74,18 +81,18 @@ def headline(alarm: Alarm) -> str:
     return f"{_occasion(alarm)}, {_consequence(alarm)}"
 
 
-def question(alarm: Alarm, alike: Sequence[Alarm]) -> str:
-    """Describe a harm that only the plan can weigh, with the lines for each answer.
+def question(alarm: Alarm, undecided: Sequence[Alarm]) -> str:
+    """Describe a harm that only the plan can weigh, with one line for each answer.
 
-    The finding also stands for the alarms `alike`, so its `allow` lines cover all their tables.
+    The line names a table only if it then accepts each undecided form of that weakness.
     """
-    lines = dict.fromkeys(
-        f'`allow {each.kind} {target_text(each.culprit.call.name, tables)} "REASON"`'
-        for each in (alarm, *alike)
-        for tables in [[table] for table in each.tables] or [[]]
-    )
+    call = alarm.culprit.call.name
+    same_line = [e for e in undecided if (e.kind, e.culprit.call.name) == (alarm.kind, call)]
+    alike = [each for each in undecided if any(map(each.has_cause_of, same_line))]
+    is_in_one = all(each.tables == alarm.tables[:1] for each in (alarm, *alike))
+    line = f'allow {alarm.kind} {target_text(call, alarm.tables if is_in_one else ())} "REASON"'
     return (
-        f"{headline(alarm)}; if that is harmless, write {' and '.join(lines)} in the block, "
+        f"{headline(alarm)}; if that is harmless, write `{line}` in the block, "
         f"and if it is a bug, `expect no {ADVISORY} {target(alarm)}`"
     )
 
@@ -94,6 +101,8 @@ def _occasion(alarm: Alarm) -> str:
     name = alarm.culprit.call.name
     if name not in alarm.calls:
         name = alarm.calls[0]
+    if alarm.is_undisturbed:
+        return f"when {name} is at most delayed"
     if (fault := alarm.trial.incident) is not None:
         if alarm.kind is Harm.NO_RECOVERY and not alarm.broken:
             return f"after `{fault.describe()}`"
@@ -110,7 +119,9 @@ def _occasion(alarm: Alarm) -> str:
     if alarm.trial.method is Method.LOST_ANSWER:
         return f"when {name} loses an answer of its database"
     if alarm.trial.method is Method.SLOW_COMMIT:
-        return f"when the job of {name} runs before a slow commit"
+        if _has_lost_job(alarm):
+            return f"when the job of {name} runs before a slow commit"
+        return f"when a commit of {name} is slow"
     other = next((each for each in alarm.calls if each != name), None)
     calls = f"{name} overlaps {other}" if other else f"two calls of {name} overlap"
     if repeated := alarm.run.stage.start.repeated:
@@ -140,21 +151,20 @@ def _consequence(alarm: Alarm) -> str:
             return f"{place} is as after one serial order, and {other} as after the other"
         case Harm.NOT_SERIAL | Advisory.BOOKKEEPING:
             return f"{place} is as after neither serial order"
-        case Advisory.MIXED_ANSWERS:
-            return "the tables are right, but the responses come from different serial orders"
-        case Advisory.SERVER_ERROR:
-            return "it gets a server error or no response, without harm to the tables"
+        case Harm.WRONG_ANSWER if alarm.telltale:
+            return "the tables are right, but no serial order gives both responses"
+        case Harm.WRONG_ANSWER:
+            return "both succeed, but only one is stored"
+        case Harm.SERVER_ERROR:
+            return f"{alarm.culprit.call.name} gets a server error or no response, unlike in series"
+        case Advisory.TURNED_AWAY:
+            return f"{alarm.culprit.call.name} is turned away, unlike in series"
         case Harm.LOST_AMOUNT:
             return (
                 f"it changes {place} without the rest of the write, and a retry does not undo that"
             )
-        case Harm.STALE_READ if alarm.trial.incident:
-            return (
-                f"{read} keeps returning the old data, "
-                f"which does not expire within {LONGEST_REPAIR:g} s"
-            )
         case Harm.STALE_READ:
-            return f"{read} keeps returning the old data"
+            return f"{read} keeps returning the old data for {LONGEST_REPAIR:g} s"
         case Advisory.REPAIRED if alarm.telltale:
             return f"{read} returns the old data until that expires"
         case Harm.NO_RECOVERY if not alarm.broken:
@@ -189,8 +199,6 @@ def _consequence(alarm: Alarm) -> str:
             return f"it is acknowledged, but sends its request to {place} again"
         case Advisory.STALE_AFTER_ERROR:
             return f"it gets an error, and {read} then does not return what is stored"
-        case Excuse.DOUBLE_CLICK:
-            return "both succeed, but only one is stored"
         case Excuse.OTHER_REQUESTS:
             return "one of them posts values of a page that the other has outdated"
         case Excuse.BOOKKEEPING:
@@ -335,20 +343,28 @@ def rows(alarm: Alarm) -> Iterator[str]:
     if telltale := alarm.telltale:
         field = ".".join(telltale.path) or "the value"
         yield excerpt(f"{field} in the response to {exchange_of(telltale.reply).request}")
-        yield f"  in series: {excerpt(', '.join(telltale.in_series))}"
-        yield f"  now:       {excerpt(', '.join(telltale.now)) or 'none'}"
-        yield from _lifetime(alarm, telltale.seconds_left)
-    if isinstance(alarm.kind, Harm):
+        yield f"  in series: {excerpt(', '.join(in_order(telltale.in_series)))}"
+        yield f"  now:       {excerpt(', '.join(in_order(telltale.now))) or 'none'}"
+        yield from _lifetime(telltale.seconds_left)
+    if isinstance(alarm.kind, Harm) and (alarm.kind is not Harm.STALE_READ or _has_cache(alarm)):
         yield f"usual remedy: {_remedy(alarm, alarm.kind)}"
+    for name in dict.fromkeys(
+        e.entry.call.name for e in alarm.run.writes if e.entry.is_writing_get
+    ):
+        yield f'if {name} only counts or logs its visits: allow {BOOKKEEPING} by {name} "REASON"'
 
 
-def _lifetime(alarm: Alarm, seconds_left: float | None) -> Iterator[str]:
+def _has_cache(alarm: Alarm) -> bool:
+    """Return whether planc has seen a read spare its queries, or use an entry in Redis."""
+    telltale = alarm.telltale
+    return telltale is not None and (telltale.read.is_cached or telltale.seconds_left is not None)
+
+
+def _lifetime(seconds_left: float | None) -> Iterator[str]:
     if seconds_left == inf:
         yield "Redis keeps that response without an expiry"
     elif seconds_left is not None:
-        yield f"Redis keeps that response for another {seconds_left:,.0f} s"
-    elif alarm.kind is Harm.STALE_READ and alarm.trial.incident is None:
-        yield "planc watched it for at least 5 s, and it may stay much longer"
+        yield f"Redis keeps that response for up to {seconds_left:,.0f} s more"
 
 
 def _remedy(alarm: Alarm, harm: Harm) -> str:
@@ -376,7 +392,7 @@ def _remedy(alarm: Alarm, harm: Harm) -> str:
 
 def _has_lost_job(alarm: Alarm) -> bool:
     if alarm.kind is not Harm.LOST_UPDATE:
-        return alarm.trial.method is Method.SLOW_COMMIT
+        return alarm.trial.method is Method.SLOW_COMMIT and alarm.kind is Harm.PARTIAL_WRITE
     place, writes = alarm.places[0], [write.entry for write in alarm.run.writes]
     serial = [run.change for run in alarm.references.values()]
     return place.aspect is Aspect.SENT or place in abandoned(writes, alarm.run.change, serial)
@@ -403,24 +419,33 @@ def _row_after(run: Run, place: Place, names: Sequence[str], alarm: Alarm) -> st
         added = run.change.added.get(place.table, [])
         shown = "; ".join(dict.fromkeys(_cells(each, names) for each in added[:2]))
         return f"{plural(len(added), 'new row')}: {shown}" if added else "no new row"
+    if (after := _earlier_row(run, place, alarm)) is None:
+        return "deleted"
+    others = (_earlier_row(each, place, alarm) for each in (alarm.run, *alarm.references.values()))
+    return _cells(after, names or list(after)[:_SHOWN_COLUMNS], list(filter(None, others)))
+
+
+def _earlier_row(run: Run, place: Place, alarm: Alarm) -> Row | None:
     key = place.table, place.row
     changes = (each.change for each in (alarm.run, *alarm.references.values()))
     before = next((each.rows[key][0] for each in changes if key in each.rows), {})
-    _, after = run.change.rows.get(key, (before, before))
-    if after is not None and place.column in after:
-        after = {**after, place.column: _with_time(after[place.column])}
-    return "deleted" if after is None else _cells(after, names or list(after)[:_SHOWN_COLUMNS])
+    return run.change.rows.get(key, (before, before))[1]
 
 
-def _with_time(cell: Any) -> Any:
-    return cell.exact if isinstance(cell, WithPresentTime) else cell
+def _cells(row: Row, names: Sequence[str], others: Sequence[Row] = ()) -> str:
+    return ", ".join(f"{e} = {_value(row.get(e), [each.get(e) for each in others])}" for e in names)
 
 
-def _cells(row: Any, names: Sequence[str]) -> str:
-    return ", ".join(f"{each} = {_value(row.get(each))}" for each in names)
-
-
-def _value(cell: Any) -> str:
+def _value(cell: Any, others: Sequence[Any]) -> str:
+    """A long value is shown from shortly before its first difference from the others."""
     if cell is None:
         return "NULL"
-    return str(cell) if isinstance(cell, Decimal | bool) else f"'{shorten(excerpt(cell), 40)}'"
+    if isinstance(cell, Decimal | bool):
+        return str(cell)
+    # A secret must be redacted before it is cut.
+    text, texts = excerpt(as_stored(cell)), {excerpt(as_stored(each)) for each in others}
+    columns = enumerate(zip_longest(*texts))
+    same = next((at for at, characters in columns if len(set(characters)) > 1), 0)
+    if same > _VALUE - _CONTEXT:
+        text = f"…{text[same - _CONTEXT :]}"
+    return f"'{shorten(text, _VALUE)}'"

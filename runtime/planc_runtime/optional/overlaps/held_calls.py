@@ -21,16 +21,19 @@ class HeldCalls:
     sent: list[asyncio.Task[Reply]] = field(default_factory=list)
     replies: list[Reply] = field(default_factory=list)
     """They are there once `holding` has ended."""
+    held_for: float = 0.0
+    """The seconds for which the hold has lasted, at most."""
 
     @asynccontextmanager
     async def holding(self, is_wanted: Callable[[SqlStatement], bool]) -> AsyncIterator[AnswerHold]:
         """Hold the first statement that is wanted. At the end, release it and await the calls."""
         watch = self.runner.observer.watch
         assert watch is not None
-        hold = await watch.hold(is_wanted)
+        hold, began = await watch.hold(is_wanted), self.runner.observer.now()
         try:
             yield hold
         finally:
+            self.held_for = self.runner.observer.now() - began
             await hold.release()
             self.replies = await asyncio.gather(*self.sent)
 

@@ -15,7 +15,8 @@ from planc_runtime.optional.overlaps.job_claims import begun_job_matcher
 from planc_runtime.optional.overlaps.points import Point, commits_of_records, points_of
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.stages import Entry, Stage
-from planc_runtime.optional.overlaps.trials import Trial, Void
+from planc_runtime.optional.overlaps.stops import Stop
+from planc_runtime.optional.overlaps.trials import Needless, Trial, Void
 from planc_runtime.plan.requests import Command, Http
 from planc_runtime.plan.upgrades import Upgrade
 from planc_vocabulary.overlaps import Incident
@@ -117,8 +118,8 @@ class IncidentTiming:
         has_probe = ready is not None and isinstance(ready.probe, Http | Command)
         return has_probe and await services.waiter.readiness.passes_probe(node)
 
-    async def before_end(self, trial: Trial) -> Reply | None:
-        """Return None if the answer waits for the last commit, so that no crash can precede it."""
+    async def before_end(self, trial: Trial) -> Stop:
+        """The end is needless if the answer waits for the last commit, which none can precede."""
         watch = self.runner.observer.watch
         point = None if trial.is_thorough else self._before_last_commit()
         hold = await watch.hold(point.matcher()) if watch and point else None
@@ -129,9 +130,9 @@ class IncidentTiming:
             if hold and not is_early:
                 await hold.release()
             if not self._entry.acknowledgement.matches(reply := await call):
-                raise Void
+                return Stop(reply, miss=Void())
             if not (trial.is_thorough or is_early or self._entry.late.tables):
-                return None
+                return Stop(reply, miss=Needless())
             if isinstance(trial.incident, Upgrade):
                 await self.incidents.replace(self.nodes, trial.incident)
             else:
@@ -140,7 +141,7 @@ class IncidentTiming:
             if hold:
                 await hold.release()
         await self.incidents.services.restart(self.nodes)
-        return reply
+        return Stop(reply)
 
     def _before_last_commit(self) -> Point | None:
         machines = {node.machine for node in self.nodes}

@@ -34,11 +34,13 @@ from planc_runtime.optional.overlaps.trials import (
     Advisory,
     Alarm,
     Method,
+    Needless,
     Rank,
     Round,
     Tally,
     Trial,
     Void,
+    unless_missed,
 )
 from planc_runtime.optional.overlaps.views import View
 from planc_runtime.plan.actions import Fault
@@ -92,6 +94,8 @@ class IncidentTrials(Interruptions):
     async def attempt(self, trial: Trial) -> list[Alarm]:
         try:
             return await self._attempt(trial)
+        except Needless:
+            raise
         except Void:
             # The late work of the last run may have held a lock, or the hold caused a timeout.
             await asyncio.sleep(OUTAGE)
@@ -121,10 +125,11 @@ class IncidentTrials(Interruptions):
             reply = await timing.in_isolation()
         elif fault.kind == Incident.RESTART:
             reply = await timing.in_outage(trial)
-        elif (answer := await timing.before_end(trial)) is None:
-            return []
         else:
-            reply, self._was_disturbed = answer, False
+            stop, self._was_disturbed = await timing.before_end(trial), False
+            if stop.miss:
+                return await self._judge_undisturbed(trial, stage, stop)
+            reply = stop.reply
         if starts != self._services.starts:
             await runner.sender.close()
         run = await self._read_outcome(stage, reply, fault)
@@ -132,8 +137,11 @@ class IncidentTrials(Interruptions):
         alarms = await self._judge_and_recover(alarm, nodes, old_view, others)
         if failed_after and stall is None and self._difference(run):
             # The caller has given up its retries. A shorter stall lets the last of them succeed.
-            shorter = await self._attempt(trial, _LAST_ATTEMPT * failed_after)
-            return shorter if any(each.fails for each in shorter) else alarms
+            with suppress(Void):
+                shorter = await self._attempt(trial, _LAST_ATTEMPT * failed_after)
+                if any(each.fails for each in shorter):
+                    return shorter
+            return alarms
         return self._with_excuse(alarm, alarms)
 
     async def _other_writes(self, trial: Trial) -> list[IncidentTrials]:
@@ -185,7 +193,11 @@ class IncidentTrials(Interruptions):
         view = await self._view_of_job(remainder) if remainder else {}
         if not alarms:
             view = await self._view_of(run)
-        if failure := await self._await_all_writes(alarm, others):
+        try:
+            failure = await self._await_all_writes(alarm, others)
+        except Void as miss:
+            return unless_missed(alarms, miss)
+        if failure:
             if runner.is_patient:
                 self._incidents.unrecoverable.update(nodes)
             await self._restart_all()

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.interfaces.client import Reply
-from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.interfaces.sql_statements import AnswerHold, SqlStatement
 from planc_runtime.optional.overlaps.amounts import is_unbalanced, taken_again, taken_amounts
 from planc_runtime.optional.overlaps.answers import is_broken, is_page
 from planc_runtime.optional.overlaps.broken_reads import BrokenReads
@@ -21,8 +20,9 @@ from planc_runtime.optional.overlaps.changes import (
     change_between,
     is_amount,
 )
+from planc_runtime.optional.overlaps.commits import Commits
+from planc_runtime.optional.overlaps.ledger import Ledger
 from planc_runtime.optional.overlaps.mock_stops import MockStop, mock_stops
-from planc_runtime.optional.overlaps.observer import LATE_WAIT
 from planc_runtime.optional.overlaps.oracle import (
     Difference,
     Outcome,
@@ -43,23 +43,25 @@ from planc_runtime.optional.overlaps.repeatability import repeatable_run
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.services import Services
 from planc_runtime.optional.overlaps.stages import Stage, Start, Write
+from planc_runtime.optional.overlaps.stops import Stop
 from planc_runtime.optional.overlaps.trials import (
     Advisory,
     Alarm,
     Excuse,
     Method,
+    Needless,
     Rank,
     Round,
     Tally,
     Trial,
     Void,
     await_hold,
+    unless_missed,
 )
 from planc_runtime.optional.overlaps.views import Order, View, Views
 from planc_vocabulary.overlaps import Harm
 
 _RECONNECTION_PAUSES = (0.0, 0.02, 0.1, 0.4, 1.0, 1.5)
-_ANSWER_MARGIN = 0.1
 _SURE_COMMITS, _SURE_CRASHES = 4, 3
 """The lost commits and the restarts of one write that are not left to the round `FURTHER`."""
 
@@ -82,7 +84,7 @@ class Interruptions:
         self._write = whole.writes[0]
         self._entry = self._write.entry
         self._orders: Sequence[tuple[Write, ...]] = [(), (self._write,)]
-        own = _points_of_request(whole, services.workers)
+        own = _points_of_request(whole, runner.session.ledger)
         losable = [each for each in own if not each.statement.is_embedded]
         commits = [each for each in losable if each.statement.commits]
         sure = list(commits_of_records(losable, self._entry))[:_SURE_COMMITS]
@@ -132,8 +134,11 @@ class Interruptions:
         judged = len(self._remainders)
         try:
             alarms = await self._interrupt(trial)
+        except Needless:
+            self._tally.interrupted.add((self._entry, trial.method))
+            raise
         except Void:
-            # Nothing has judged this trial's remainder, so its repetition must not be skipped.
+            # This trial may not have left its remainder, so its repetition must not be skipped.
             del self._remainders[judged:]
             if self._is_needed(trial):
                 self._tally.missed_interruptions.add((self._entry, trial.method))
@@ -165,12 +170,13 @@ class Interruptions:
             runner.observer.clear()
         if trial.request is not None:
             is_new = partial(self._is_new_remainder, stage, lost=[trial.request])
-            stop = MockStop(runner, self._services, self._whole, trial.request)
-            held, reply = await stop.crash(stage, is_new)
-        elif stopped := await self._stop_at_statement(stage, trial):
-            held, reply = stopped
+            mock = MockStop(runner, self._services, self._whole, trial.request)
+            stop = await mock.crash(stage, is_new)
         else:
-            return []
+            stop = await self._stop_at_statement(stage, trial)
+        reply, held, miss = stop
+        if held is None or miss:
+            return await self._judge_undisturbed(trial, stage, stop)
         node = self._services.topology.node_on(held.sender)
         order = [(0, each) for each in watch.statements if each.sender == held.sender]
         await self._start_if_down(node)
@@ -184,16 +190,16 @@ class Interruptions:
             alarms = alarms or [replace(alarm, kind=Advisory.NEEDS_RESTART)]
         return self._with_excuse(alarm, alarms)
 
-    async def _is_quick_job(
-        self, point: Point, node: ClusterNode, call: asyncio.Task[Reply]
-    ) -> bool:
-        """Return whether the response comes although another node is held, as a worker is."""
-        whole = self._whole
-        if node in self._entry.call.nodes or point.statement.time > whole.answered:
-            return False
-        margin = LATE_WAIT if self._runner.is_patient else _ANSWER_MARGIN
-        await asyncio.wait([call], timeout=margin + whole.answered - point.statement.time)
-        return call.done() and self._entry.acknowledgement.matches(call.result())
+    async def _judge_undisturbed(self, trial: Trial, stage: Stage, stop: Stop) -> list[Alarm]:
+        """Judge a write that was at most delayed, which may have made its service repeat a step."""
+        run = await self._runner.conclude(stage, [self._write], [stop.reply])
+        order, whole = [(0, each) for each in run.statements], {"whole": self._whole}
+        alarm = Alarm(Advisory.REMAINDER, self._entry, trial, run, (), whole, order)
+        alarm = replace(alarm, is_undisturbed=True)
+        alarms = alarm.of_violations(await self._runner.violations(run))
+        if self._difference(run):
+            alarms += await self._judge(alarm)
+        return unless_missed(alarms, stop.miss)
 
     def _with_excuse(self, trial: Alarm, alarms: list[Alarm]) -> list[Alarm]:
         """If a write is stored but for some bookkeeping, that is an excuse and no remainder."""
@@ -212,32 +218,33 @@ class Interruptions:
             return [replace(trial, kind=Excuse.BOOKKEEPING, places=places)]
         return alarms
 
-    async def _stop_at_statement(
-        self, stage: Stage, trial: Trial
-    ) -> tuple[SqlStatement, Reply] | None:
-        """Return the held statement and the caller's reply, unless the fault is needless."""
+    async def _stop_at_statement(self, stage: Stage, trial: Trial) -> Stop:
         runner, watch = self._runner, self._runner.observer.watch
         assert watch is not None
         assert trial.point is not None
         hold = await watch.hold(trial.point.matcher())
         call = asyncio.create_task(runner.send(stage, self._write))
+        held, miss = None, None
         try:
             held = await await_hold(hold, call, 0.1)
-            node = self._services.topology.node_on(held.sender)
-            if await self._is_quick_job(trial.point, node, call):
-                await hold.release()
-                await runner.conclude(stage, [self._write], [await call])
-                return None
-            if trial.method is Method.CRASH:
-                if not await self._is_new_remainder(stage):
-                    return None
-                self._count_crash()
-                await node.kill()
-            await hold.release(lose=trial.method is Method.LOST_ANSWER)
+            await self._inject(trial, stage, hold, held)
+        except Void as void:
+            miss = void
         finally:
             await hold.release()
             reply = await call
-        return held, reply
+        return Stop(reply, held, miss)
+
+    async def _inject(
+        self, trial: Trial, stage: Stage, hold: AnswerHold, held: SqlStatement
+    ) -> None:
+        """Raises Needless if a crash would leave nothing new."""
+        if trial.method is Method.CRASH:
+            if not await self._is_new_remainder(stage):
+                raise Needless
+            self._count_crash()
+            await self._services.topology.node_on(held.sender).kill()
+        await hold.release(lose=trial.method is Method.LOST_ANSWER)
 
     def _count_crash(self) -> None:
         self._crashes += not self._runner.is_patient
@@ -475,14 +482,22 @@ class Interruptions:
         return difference()
 
 
-def _points_of_request(whole: Run, workers: Collection[str]) -> list[Point]:
+def _points_of_request(whole: Run, ledger: Ledger) -> list[Point]:
     """Return the points at which a write is stopped. Only an incident stops its job.
 
     A job may be delivered again minutes later, so the trials leave out what workers send.
     """
-    points, has_job = list(points_of(whole.trace)), bool(whole.writes[0].entry.late.tables)
+    points, entry = list(points_of(whole.trace)), whole.writes[0].entry
     in_time = [each for each in points if each.statement.time <= whole.answered]
-    own = [e for e in (in_time if has_job else points) if e.statement.sender not in workers]
+    # A quick job may precede the response in one run, also on a node that has a port.
+    of_job = (e for e in whole.trace if e.sql and ledger.kinds_of([e]) & entry.late.commits)
+    called = {node.machine for node in entry.call.nodes}
+    workers = {*ledger.workers, *(each.sender for each in of_job if each.sender not in called)}
+    # A server behind a proxy may do a job too, but the first commit is that of the request.
+    workers -= {e.sender for e in Commits().new_in(whole.trace)[:1]}.difference(ledger.workers)
+    own = [
+        e for e in (in_time if entry.late.tables else points) if e.statement.sender not in workers
+    ]
     # If only nodes without a port store something, they may get the request over a Unix socket.
     return own if any(e.statement.changes or e.statement.commits for e in own) else in_time
 

@@ -28,7 +28,7 @@ from planc_runtime.optional.overlaps.kept_watch import IdleWatch
 from planc_runtime.optional.overlaps.ledger import CommittedChange, Kind, Ledger, Recording
 from planc_runtime.optional.overlaps.periodic_writes import PeriodicWrites
 from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
-from planc_runtime.optional.overlaps.sql_traces import mentions
+from planc_runtime.optional.overlaps.sql_traces import mentions, named_in
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start
 from planc_runtime.plan.overlaps import DeclaredJob
 from planc_runtime.results.progress_messages import Phase
@@ -40,6 +40,8 @@ _COINCIDENCE = 0.1
 """The chance of a periodic write during a request below which two such writes in a row are no
 coincidence.
 """
+_PROMPT, _MISSES = 0.5, 3
+"""A job that came within these seconds may stay away so often, as if it overtakes its commit."""
 _FRACTION = re.compile(r"\d\.\d|\d{13}")
 """What a time has if it is more exact than a second."""
 
@@ -93,6 +95,8 @@ class JobFinder:
     """The tables and mocks of the jobs that came unreliably, each with the write before."""
     beside_timer: dict[str, Entry] = field(default_factory=dict)
     """The same for the writes that change what a timer changes too."""
+    polled: set[str] = field(default_factory=set)
+    """The tables that statements have named while no call was running."""
     _first_runs: dict[Entry, FirstRun] = field(default_factory=dict)
     _last_write: Entry | None = None
     _after_last_write: list[CommittedChange] = field(default_factory=list)
@@ -145,6 +149,8 @@ class JobFinder:
         whole = Effect(change, observer.effects.count() - stage.sent)
         self._first_runs[entry] = FirstRun(recording, whole, tuple(observer.statements))
         self._attribute(entry, self._first_commits(entry))
+        idle = (each for each in observer.statements if each.time > recording.first_read)
+        self.polled |= named_in(idle, recording.contents)
         if any(each.is_late for each in recording.changes):
             self.look_closer()
 
@@ -273,11 +279,20 @@ class JobFinder:
 
     def _first_commits(self, entry: Entry) -> ExpectedCommits:
         run = self._first_runs[entry]
-        own = self._own_changes(entry)
-        idle = self.periodic_writes.idle | {
-            kind for kind in run.recording.without_effect if kind.sql
-        }
-        expected = ExpectedCommits.of(self.ledger, own, run.recording.answered, run.whole, idle)
+        own, recording = self._own_changes(entry), run.recording
+        return self.expected_of(entry, own, recording.answered, run.whole, recording)
+
+    def expected_of(
+        self,
+        entry: Entry,
+        changes: Sequence[CommittedChange],
+        answered: float,
+        whole: Effect,
+        recording: Recording,
+    ) -> ExpectedCommits:
+        """Return the job that some changes of a recording show."""
+        idle = self.periodic_writes.idle | {kind for kind in recording.without_effect if kind.sql}
+        expected = ExpectedCommits.of(self.ledger, changes, answered, whole, idle)
         periodic_rows = {
             table: marks for table, marks in self.periodic_writes.marks.items() if marks.values
         }
@@ -296,10 +311,11 @@ class JobFinder:
         foreign = {each.part for each in recording.changes} - parts
         end = max([recording.first_read, *(each.time for each in own)])
         entry.late = expected
+        in_time = [each for each in statements if each.time <= end]
         entry.note_effects(
-            change.without(foreign),
+            replace(change.without(foreign), commits=self.commits_in(in_time)),
             Counter({place: count for place, count in sent.items() if place in parts}),
-            [each for each in statements if each.time <= end],
+            in_time,
             recording.contents,
         )
 
@@ -317,13 +333,19 @@ class JobFinder:
     ) -> ExpectedCommits:
         """The second repetition follows a poll of the queue, and so waits the longest."""
         limit = max(LONGEST_DELAY, expected.declared)
-        for _ in range(2):
+        repetitions, misses = 2, _MISSES if expected.seconds < _PROMPT else 0
+        while repetitions:
             if not expected.places or not (
                 stage := await send(write, Start(write.works_at, is_fresh))
             ):
                 return ExpectedCommits()
             progress = await await_jobs(self.ledger, [expected], stage.contents, stage.sent, limit)
-            expected = expected.narrowed_to(progress)
+            narrowed = expected.narrowed_to(progress)
+            if misses and not narrowed.places:
+                # In a longer wait, a slow timer could pass for it.
+                misses, limit = misses - 1, _PROMPT
+            else:
+                repetitions, expected = repetitions - 1, narrowed
         return expected
 
     async def _changes_in_timed_places(self, write: Entry, send: Repeat) -> list[CommittedChange]:
@@ -412,6 +434,11 @@ class JobFinder:
         if part.aspect is not Aspect.ADDED and self._is_bookkeeping(stray):
             return False
         return _is_used(part.table, calls) or _copies_from(stray, calls)
+
+    def commits_in(self, statements: Sequence[SqlStatement]) -> Counter[str]:
+        """Count the texts that have been committed, without those that need no call."""
+        kinds = self.ledger.kinds_of(Commits().new_in(statements))
+        return Counter(e.sql for e in kinds.elements() if e not in self.periodic_writes.idle)
 
     def _committed(self, statements: Iterable[SqlStatement]) -> set[Kind]:
         return set(self.ledger.kinds_of(Commits().new_in(list(statements))))

@@ -15,12 +15,22 @@ from planc_runtime.optional.overlaps.changes import Place
 from planc_runtime.optional.overlaps.held_calls import HeldCalls
 from planc_runtime.optional.overlaps.ledger import Kind
 from planc_runtime.optional.overlaps.observer import LATE_WAIT
-from planc_runtime.optional.overlaps.oracle import differing
+from planc_runtime.optional.overlaps.oracle import differing, judge_interruption
 from planc_runtime.optional.overlaps.overtaking import await_end_or_lock, undone
 from planc_runtime.optional.overlaps.points import Point, holds, points_of
 from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.server_errors import server_errors
 from planc_runtime.optional.overlaps.stages import Entry, Start, Write
-from planc_runtime.optional.overlaps.trials import Alarm, Method, Rank, Round, Trial, Void
+from planc_runtime.optional.overlaps.trials import (
+    Alarm,
+    Method,
+    Needless,
+    Rank,
+    Round,
+    Trial,
+    Void,
+    unless_missed,
+)
 from planc_vocabulary.overlaps import Harm
 
 _REQUIRED_HOLDS = 2
@@ -98,6 +108,7 @@ class JobAndCall:
             is_too_early = has_periodic_writes and not (calls.sent and calls.sent[0].done())
             return not is_too_early and matches(statement)
 
+        miss = None
         try:
             async with calls.holding(is_wanted) as hold:
                 held = await calls.send_until(hold, write, write.entry.late.limit)
@@ -112,10 +123,11 @@ class JobAndCall:
                 order += [(1, each) for each in observer.statements[len(order) :]]
                 if has_periodic_writes and await self._ends_although_held(at_hold):
                     raise Void
-        except Void:
-            # The released job must end before the next trial restores the tables.
-            await runner.conclude(stage, self._writes[: len(calls.replies)], calls.replies)
-            raise
+        except Void as void:
+            miss = void
+        if len(calls.replies) == 1:
+            run = await runner.conclude(stage, [write], calls.replies)
+            return unless_missed(self._judge_alone(trial, run), miss)
         run = await runner.conclude(stage, self._writes, calls.replies)
         order += [(int(e.sender != held.sender), e) for e in run.statements[len(order) :]]
         references = {"A, then B": self._in_series}
@@ -126,7 +138,18 @@ class JobAndCall:
         places = undone(runner, run, self._alone, [self._in_series])
         if lost := [place for place in places if place not in of_job]:
             alarms.append(replace(alarm, places=lost))
-        return alarms
+        alarms += await server_errors(runner, alarm, [self._in_series], calls.held_for)
+        if not (alarms or all(runner.outcome(run).acknowledged)):
+            miss = miss or Needless()  # The service refuses the call while the job is pending.
+        return unless_missed(alarms, miss)
+
+    def _judge_alone(self, trial: Trial, run: Run) -> list[Alarm]:
+        """Judge a write that has not been followed by the later call."""
+        found = judge_interruption(*map(self._runner.outcome, (run, self._alone)))
+        if found is None or found.harm.needs_decision:
+            return []
+        alarm = Alarm(found.harm, self.entries[0], trial, run, found.places, {"whole": self._alone})
+        return [replace(alarm, is_undisturbed=True)]
 
     async def _ends_although_held(self, at_hold: Run) -> bool:
         await asyncio.sleep(2 * self.entries[0].late.seconds)

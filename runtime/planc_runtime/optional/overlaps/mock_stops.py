@@ -18,6 +18,7 @@ from planc_runtime.optional.overlaps.observer import LATE_WAIT, POLL
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.services import Services
 from planc_runtime.optional.overlaps.stages import Stage
+from planc_runtime.optional.overlaps.stops import Stop
 from planc_runtime.optional.overlaps.trials import Method, Needless, Rank, Round, Trial
 
 
@@ -38,10 +39,8 @@ class MockStop:
     """A run of the write without a fault."""
     route: Place
 
-    async def crash(
-        self, stage: Stage, is_worthwhile: Callable[[], Awaitable[bool]]
-    ) -> tuple[SqlStatement, Reply]:
-        """Return the write's last statement and its caller's reply. Raises Needless."""
+    async def crash(self, stage: Stage, is_worthwhile: Callable[[], Awaitable[bool]]) -> Stop:
+        """The statement of the result is the write's last one."""
         runner, write = self.runner, self.whole.writes[0]
         call = asyncio.create_task(runner.send(stage, write))
         try:
@@ -51,19 +50,18 @@ class MockStop:
                     raise Needless
                 await self.services.topology.node_on(last.sender).kill()
                 hold.is_lost = True
-        except Needless:
-            await runner.conclude(stage, [write], [await call])
-            raise
+        except Needless as miss:
+            return Stop(await call, miss=miss)
         finally:
             reply = await call
-        return last, reply
+        return Stop(reply, last)
 
     async def _await_own_request(
         self, hold: RequestHold, call: asyncio.Task[Reply]
     ) -> SqlStatement:
         """Wait until a call is stuck at its request, and return its last statement before that.
 
-        Raises Needless if the call answers meanwhile. The request is then that of a quick job.
+        Raises Needless if the call answers meanwhile. It does not wait for that request.
         """
         reached = asyncio.ensure_future(hold.reached.wait())
         try:

@@ -182,7 +182,7 @@ def _judge_facts(trial: Outcome, serial: Serial) -> Difference | None:
     if a != b:
         # Two users have claimed one seat, and both claims were acknowledged.
         return Difference(Harm.LOST_UPDATE, _contested(a, b) or differing(a, b), int(now != ab))
-    # A double click that stores the same values twice is as one call.
+    # If a call and its copy store the same values, only their answers are wrong.
     overwritten = _overwritten_at_random(trial, serial)
     return Difference(Harm.BOTH_SUCCEED, overwritten) if overwritten else None
 

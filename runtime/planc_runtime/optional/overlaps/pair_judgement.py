@@ -14,6 +14,7 @@ from planc_runtime.optional.overlaps import answer_values
 from planc_runtime.optional.overlaps.answer_values import Orders
 from planc_runtime.optional.overlaps.answers import is_broken, is_throttled
 from planc_runtime.optional.overlaps.broken_reads import BrokenReads
+from planc_runtime.optional.overlaps.cache_entries import CacheEntries
 from planc_runtime.optional.overlaps.flow_requests import SentRequests, requests_of
 from planc_runtime.optional.overlaps.lost_jobs import lost_jobs
 from planc_runtime.optional.overlaps.oracle import (
@@ -26,6 +27,7 @@ from planc_runtime.optional.overlaps.oracle import (
 )
 from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
 from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Write
 from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Excuse
 from planc_runtime.optional.overlaps.views import Order, Telltale, View, Views
@@ -119,18 +121,22 @@ class PairJudge:
     async def _alarms(self, alarm: Alarm, *, were_apart: bool) -> list[Alarm]:
         run = alarm.run
         if self._is_one_call(run):
-            return [replace(alarm, kind=Excuse.DOUBLE_CLICK)]
+            return [self._with_wrong_answers(alarm)]
         effects = judge_effects(self.outcome(run), self.serial, were_apart=were_apart)
         found = [replace(alarm, kind=effects.harm, places=effects.places)] if effects else []
         if of_state := await self._judge_state(alarm):
             found.append(of_state)
-        return found or self._server_error(alarm) or self._excuse(alarm)
+        return found or self._minor_difference(alarm)
 
-    def _excuse(self, alarm: Alarm) -> list[Alarm]:
-        """Return why a trial has passed, if it does not end exactly as a serial order does."""
+    def _with_wrong_answers(self, alarm: Alarm) -> Alarm:
+        """Its places are what the calls have stored, so that a line can name their table."""
+        return replace(alarm, kind=Harm.WRONG_ANSWER, places=sorted(self.outcome(alarm.run).facts))
+
+    def _minor_difference(self, alarm: Alarm) -> list[Alarm]:
+        """Return how a trial with the right records differs from each serial order, if it does."""
         outcome, serial = self.outcome(alarm.run), self.serial
         if not possible_orders(outcome, serial):
-            return [replace(alarm, kind=Excuse.DOUBLE_CLICK)]
+            return [self._with_wrong_answers(alarm)]
         if batched := judge_effects(outcome, serial, were_apart=True):
             # The bodies are not compared, so only the plan can say that one request serves both.
             return [replace(alarm, kind=Harm.LOST_JOB, places=batched.places)]
@@ -177,8 +183,7 @@ class PairJudge:
             return replace(alarm, kind=Advisory.REMAINDER)
         if not all(self.outcome(run).acknowledged):
             return None
-        wrong = self._wrong_answer(alarm)
-        return wrong if wrong and wrong.fails else replace(alarm, kind=Advisory.BOOKKEEPING)
+        return self._wrong_answer(alarm) or replace(alarm, kind=Advisory.BOOKKEEPING)
 
     def _difference(self, run: Run) -> Difference | None:
         outcome, serial = self.outcome(run), self.serial
@@ -192,16 +197,27 @@ class PairJudge:
         return difference
 
     def _is_one_call(self, run: Run) -> bool:
-        """Return whether a double click is stored once, and both of its answers say so."""
+        """Return whether a call and its copy are stored once, and both answers say so."""
         (a, b), (alone, _, in_series, _) = run.writes, self.references[-1]
         is_as_one = a == b and self.outcome(run).has_effect_of(self.outcome(alone))
         return is_as_one and answer_values.name_one_new_row(run, in_series)
 
     async def _view(self, run: Run, *, has_right_tables: bool) -> View:
         """If the tables are right, a confirmation gives a cache the time to follow them."""
-        if has_right_tables and self.runner.is_patient:
-            return await self.views.await_usual(run.stage, run.stage.start, self._orders_like(run))
-        return await self.views.read(run.stage)
+        views, stage = self.views, run.stage
+        if not (has_right_tables and self.runner.is_patient):
+            return await views.read(stage)
+        orders = self._orders_like(run)
+        view = await views.await_usual(stage, stage.start, orders)
+        if telltale := views.known_telltale(view, stage.start, orders):
+
+            async def is_stale() -> bool:
+                present = await views.read(stage, among=[telltale.read])
+                return views.known_telltale(present, stage.start, orders) is not None
+
+            cache = CacheEntries(self.runner, self.reads.services)
+            await cache.await_expiry(stage, telltale.read, is_stale)
+        return view
 
     def _orders_like(self, run: Run) -> list[Order]:
         """Return the serial runs that leave the same tables, or else all that may apply."""
@@ -211,9 +227,14 @@ class PairJudge:
 
     async def _stale_read(self, alarm: Alarm, view: View) -> Alarm | None:
         run = alarm.run
-        if telltale := await self.views.telltale(view, run.stage.start, self._orders_like(run)):
-            return replace(alarm, kind=Harm.STALE_READ, culprit=telltale.read, telltale=telltale)
-        return None
+        if not (found := await self.views.telltale(view, run.stage.start, self._orders_like(run))):
+            return None
+        expires = found.read.expires_after_overlap
+        if expires is None and self.runner.is_patient:
+            # It is new in this repetition, so only the next one can await its end.
+            return replace(alarm, kind=Advisory.NOT_RECURRING, telltale=found)
+        kind = Advisory.REPAIRED if expires else Harm.STALE_READ
+        return replace(alarm, kind=kind, culprit=found.read, telltale=found)
 
     def _wrong_answer(self, alarm: Alarm) -> Alarm | None:
         run, references = alarm.run, self._equal_runs
@@ -227,24 +248,19 @@ class PairJudge:
             return None
         if wrong := answer_values.answer_of_no_order(run, references):
             return replace(alarm, kind=Harm.NOT_SERIAL, telltale=wrong)
-        return replace(alarm, kind=Advisory.MIXED_ANSWERS, telltale=unusual)
+        return replace(self._with_wrong_answers(alarm), telltale=unusual)
 
     def _has_unusual_answer(self, run: Run) -> bool:
         return all(self.outcome(run).acknowledged) and self._unusual_answer(run) is not None
 
     def _unusual_answer(self, run: Run) -> Telltale | None:
-        """Serial runs await each job, so they do not show what a call answers beside one."""
-        if any(write.entry.late.places for write in run.writes):
-            return None
+        """Serial runs await each job, so they do not show what a call reads of a pending one."""
+        of_jobs = {table for write in run.writes for table in write.entry.late.tables}
+        for alone in self.references[-1][:2] if of_jobs else ():
+            own = [each for each in alone.trace if each.time <= alone.answered]
+            if not own or any(mentions(e, of_jobs) for e in own if "INSERT" not in e.label):
+                return None
         return answer_values.unlike_answer(run, self._equal_runs)
-
-    def _server_error(self, alarm: Alarm) -> list[Alarm]:
-        """A failed call that leaves the tables intact is no harm, but its caller still sees it."""
-        if any(is_broken(reply) for each in self.references[-1] for reply in each.replies):
-            return []
-        calls = zip(alarm.run.writes, alarm.run.replies, strict=True)
-        failed = [write.entry for write, reply in calls if is_broken(reply)]
-        return [replace(alarm, kind=Advisory.SERVER_ERROR, culprit=each) for each in failed[:1]]
 
     def _orders(self, run: Run) -> list[Order]:
         return orders_of(run.writes, has_refusal=not all(self.outcome(run).acknowledged))

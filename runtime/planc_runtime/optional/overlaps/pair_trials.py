@@ -39,6 +39,7 @@ from planc_runtime.optional.overlaps.points import (
 )
 from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
 from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.server_errors import server_errors
 from planc_runtime.optional.overlaps.services import Services
 from planc_runtime.optional.overlaps.sql_traces import mentions, queried_in
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
@@ -52,6 +53,7 @@ from planc_runtime.optional.overlaps.trials import (
     Trial,
     Void,
     await_hold,
+    unless_missed,
 )
 from planc_runtime.optional.overlaps.views import Views
 from planc_vocabulary.overlaps import Harm
@@ -228,9 +230,10 @@ class Pair:
         runner, order = self._runner, Order()
         stage = await runner.session.stage(self._start)
         calls: dict[int, asyncio.Task[Reply]] = {}
-        held, has_waited = None, False
+        held, has_waited, miss = None, False, None
         if may_lock_gaps(self._serial[:2]):
             await self._observer.databases.await_purge()
+        began = self._observer.now()
         try:
             if trial.method is Method.HOLD:
                 held, has_waited = await self._hold(stage, trial, calls, order)
@@ -245,13 +248,19 @@ class Pair:
             if not (self.pending or isinstance(void, Needless)):
                 self._give_up_holds()
             replies = await asyncio.gather(*calls.values())
-            await runner.conclude(stage, [self._writes[each] for each in calls], replies)
-            raise
+            if trial.method is Method.LOCKED_ROWS:
+                # A call may have skipped planc's own lock, which no serial order has.
+                await runner.conclude(stage, [self._writes[each] for each in calls], replies)
+                raise
+            miss = void
+        held_for = self._observer.now() - began
+        if 1 - trial.first not in calls:
+            calls[1 - trial.first] = self._send(stage, 1 - trial.first)
         replies = list(await asyncio.gather(calls[0], calls[1]))
         run = await runner.conclude(
             stage, self._writes, replies, has_held_worker=trial.is_of_worker
         )
-        alarms = await self._alarms(trial, run, has_waited=has_waited)
+        alarms = await self._alarms(trial, run, held_for, has_waited=has_waited, miss=miss)
         has_loss = any(each.kind is Harm.LOST_UPDATE for each in alarms)
         if has_loss and await self._is_ignored_repetition(trial, run):
             alarms = [each for each in alarms if each.kind is not Harm.LOST_UPDATE]
@@ -263,7 +272,7 @@ class Pair:
             for each in later:
                 is_second = has_waited and each.connection != held.connection
                 order.append((1 - trial.first if is_second else trial.first, each))
-        return [replace(each, order=order, held=held) for each in alarms]
+        return unless_missed([replace(each, order=order, held=held) for each in alarms], miss)
 
     async def _is_ignored_repetition(self, trial: Trial, run: Run) -> bool:
         """Return whether a call and its copy leave the same as when they are sent in series."""
@@ -415,18 +424,23 @@ class Pair:
                 return True
         return False
 
-    async def _alarms(self, trial: Trial, run: Run, *, has_waited: bool) -> list[Alarm]:
+    async def _alarms(
+        self, trial: Trial, run: Run, held_for: float, *, has_waited: bool, miss: Void | None
+    ) -> list[Alarm]:
         runner = self._runner
         outcome, serial = runner.outcome(run), self._judge.serial
-        if runner.is_patient and not any(map(outcome.is_like, (serial.ab, serial.ba))):
-            run = await self._after_delayed_jobs(await runner.later(run))
+        if not any(map(outcome.is_like, (serial.ab, serial.ba))):
+            run = await runner.later(run)
+            if runner.is_patient:
+                run = await self._after_delayed_jobs(run)
         # A call that has waited for the held one writes last.
         suspect = self._writes[1 - trial.first if has_waited else trial.first].entry
         references = {"A, then B": self._serial[2], "B, then A": self._serial[3]}
         alarm = Alarm(Harm.NOT_SERIAL, suspect, trial, run, (), references)
         alarms = alarm.of_violations([*await runner.violations(run), *self._stopped_flows(run)])
-        were_apart = trial.method is Method.HOLD and not (has_waited or trial.holds_request)
+        were_apart = trial.method is Method.HOLD and not (has_waited or trial.holds_request or miss)
         alarms += await self._judge.alarms(alarm, were_apart=were_apart)
+        alarms += await server_errors(runner, alarm, self._serial, held_for)
         has_met_limiter = _was_throttled(run) and not any(map(_was_throttled, self._serial))
         if not alarms and (has_met_limiter or not any(outcome.acknowledged)):
             raise Void

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
+import re
 from collections.abc import Callable, Collection, Iterator, Sequence
 from enum import IntEnum
 from itertools import pairwise
@@ -10,12 +10,16 @@ from typing import NamedTuple
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.commits import Commits
-from planc_runtime.optional.overlaps.sql_traces import mentions, queried_in
+from planc_runtime.optional.overlaps.sql_traces import mentions, queried_in, without_literals
 from planc_runtime.optional.overlaps.stages import Entry
 
 
 class Point(NamedTuple):
-    """The answer to a statement. Pings shift positions, so it is named by label and occurrence."""
+    """The answer to a statement, named by how many like it have come before.
+
+    A timer's statements must not count. Its queries have other words, but anyone may send a `SET`
+    or a `COMMIT`. A statement without a table is therefore counted from the last one that has one.
+    """
 
     statement: SqlStatement
     occurrence: int
@@ -23,6 +27,8 @@ class Point(NamedTuple):
     """A worker may send the same statement. Another replica may take the sender's place."""
     follows_commit: bool = False
     """Whether it is counted from the first commit of another sender."""
+    after: Point | None = None
+    """The statement from which it is counted instead. For a commit, it is in its transaction."""
 
     def of_job(self, trace: Sequence[SqlStatement]) -> Point:
         """Leave out the polls of a worker before its job is stored, because their number varies."""
@@ -30,31 +36,66 @@ class Point(NamedTuple):
         commits = (each for each in trace if each.commits and each.sender != own.sender)
         if (commit := next(commits, None)) is None or commit.time >= own.time:
             return self
-        alike = (each for each in trace if (each.sender, each.label) == (own.sender, own.label))
-        polls = sum(each.time < commit.time for each in alike)
-        return self._replace(occurrence=self.occurrence - polls, follows_commit=True)
+        if self.after is not None and self.after.statement.time > commit.time:
+            return self._replace(after=self.after.of_job(trace))
+        alike = (each for each in trace if each.sender == own.sender and _is_like(each, own))
+        occurrence = sum(commit.time <= each.time <= own.time for each in alike)
+        return self._replace(occurrence=occurrence, follows_commit=True, after=None)
 
     def matcher(self) -> Callable[[SqlStatement], bool]:
-        seen, is_counting = 0, not self.follows_commit
+        own, seen, is_counting = self.statement, 0, not self.follows_commit
+        is_start = self.after.matcher() if self.after else None
+        start: SqlStatement | None = None
 
         def is_wanted(statement: SqlStatement) -> bool:
-            nonlocal seen, is_counting
+            nonlocal seen, is_counting, start
+            if is_start and start is None:
+                start = statement if is_start(statement) else None
+                return False
             # The request may have gone to another replica than in the first run.
-            may_be_request = not is_counting and statement.sender != self.statement.sender
+            may_be_request = not is_counting and statement.sender != own.sender
             if statement.sender in self.other_senders or may_be_request:
                 is_counting |= statement.commits
                 return False
-            seen += is_counting and statement.label == self.statement.label
+            if start and own.commits and statement.connection != start.connection:
+                return False
+            seen += is_counting and _is_like(statement, own)
             return seen == self.occurrence
 
         return is_wanted
 
 
+def _is_like(statement: SqlStatement, wanted: SqlStatement) -> bool:
+    """The order of a query's columns and the length of its lists may vary, but not its words."""
+    if statement.label != wanted.label:
+        return False
+    is_query = wanted.label.startswith("SELECT") and bool(wanted.sql)
+    return not is_query or _words(statement) == _words(wanted)
+
+
+def _words(statement: SqlStatement) -> set[str]:
+    return set(re.findall(r"\w+", without_literals(statement)))
+
+
 def points_of(statements: Sequence[SqlStatement]) -> Iterator[Point]:
-    seen, senders = Counter[tuple[str, str]](), frozenset(each.sender for each in statements)
-    for each in statements:
-        seen[each.sender, each.label] += 1
-        yield Point(each, seen[each.sender, each.label], senders - {each.sender})
+    senders = frozenset(each.sender for each in statements)
+    with_tables: list[tuple[int, Point]] = []
+    for at, own in enumerate(statements):
+        has_table = " " in own.label
+        starts = (e for e in reversed(with_tables) if _is_in_scope(e[1].statement, own))
+        first, after = (-1, None) if has_table else next(starts, (-1, None))
+        earlier = (each for each in statements[first + 1 : at + 1] if each.sender == own.sender)
+        count = sum(_is_like(e, own) and (not after or _is_in_scope(e, own)) for e in earlier)
+        point = Point(own, count, senders - {own.sender}, after=after)
+        if has_table:
+            with_tables.append((at, point))
+        yield point
+
+
+def _is_in_scope(earlier: SqlStatement, statement: SqlStatement) -> bool:
+    if statement.commits:
+        return earlier.connection == statement.connection
+    return earlier.sender == statement.sender
 
 
 class Tier(IntEnum):
@@ -93,17 +134,12 @@ def _distinct_holds(points: Sequence[Point], own: Entry, other: Entry) -> list[t
     last_change = max((e.statement.time for e in points if _stores(e.statement)), default=0.0)
     best: dict[int, tuple[Tier, Point]] = {}
     conflicts, committed, has_read = 0, 0, False
-    last_read: Point | None = None
     for point, following in pairwise(points):
         this, coming = point.statement, following.statement
         is_conflict = mentions(this, contested | seen if this.changes else contested)
         conflicts += is_conflict or (this.commits and conflicts > committed)
         committed = conflicts if this.commits else committed
         has_read |= not (this.changes and this.sql) and mentions(this, changed)
-        if _stores(this):
-            last_read = None
-        elif is_conflict and this.sql:
-            last_read = point
         if this.is_embedded and this.commits:
             continue
         reads_again = conflicts and mentions(coming, changed) and coming.time < last_change
@@ -116,16 +152,8 @@ def _distinct_holds(points: Sequence[Point], own: Entry, other: Entry) -> list[t
         else:
             continue
         if conflicts not in best or tier <= best[conflicts][0]:
-            best[conflicts] = tier, _countable(point, last_read if coming.changes else None)
+            best[conflicts] = tier, point
     return list(best.values())
-
-
-def _countable(point: Point, last_read: Point | None) -> Point:
-    """Prefer a read to the start of the next connection, whose `SET` any timer may send too."""
-    own = point.statement
-    if last_read is None or own.is_embedded:
-        return point
-    return point if last_read.statement.connection == own.connection else last_read
 
 
 def commits_of_records(points: Sequence[Point], entry: Entry) -> Iterator[Point]:

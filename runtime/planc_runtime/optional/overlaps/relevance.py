@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Hashable, Mapping, Sequence
 from itertools import accumulate, pairwise
@@ -115,12 +116,17 @@ class Relevance:
         return facts
 
     def learn_repetition(self, first: Change, second: Change) -> None:
-        """Take for random what has different values after two equal runs."""
+        """Take for random what has different values after two equal runs.
+
+        A cell is not random if a statement has changed it in one run, and left it in the other.
+        """
+        in_one_run = (first.commits - second.commits) + (second.commits - first.commits)
         for place in first.facts.keys() & second.facts.keys():
             count = Place(Aspect.ADDED, place.table)
             has_same_rows = first.facts.get(count) == second.facts.get(count)
             is_value = place.aspect is Aspect.CELL or has_same_rows
-            if is_value and first.facts[place] != second.facts[place]:
+            is_left = any(_may_update(sql, place) for sql in in_one_run)
+            if is_value and first.facts[place] != second.facts[place] and not is_left:
                 self._random.add(place)
         self._learn_times(first, second)
         self._repeated |= _fields(first) & _fields(second)
@@ -145,6 +151,12 @@ class Relevance:
                 if parent in self._random_keys and field not in self._repeated:
                     return parent.name
         return ""
+
+
+def _may_update(sql: str, place: Place) -> bool:
+    words = set(re.findall(r"\w+", sql.lower()))
+    names = place.table.rpartition(".")[2], place.column.partition(".")[0], "update"
+    return not sql or words.issuperset(name.lower() for name in names)
 
 
 def _path(place: Place) -> list[_Field]:

@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from dataclasses import replace
 from decimal import Decimal
 
 from planc_runtime.optional.overlaps.answers import is_throttled
 from planc_runtime.optional.overlaps.cell_values import is_reference
 from planc_runtime.optional.overlaps.changes import Aspect, Change, Facts
-from planc_runtime.optional.overlaps.expected_commits import Effect, ExpectedCommits
-from planc_runtime.optional.overlaps.observer import LATE_WAIT
 from planc_runtime.optional.overlaps.points import cached_reads
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.session import NoFreshRecords
@@ -67,8 +64,6 @@ async def turns_to_fresh_records(runner: Runner, entry: Entry) -> bool:
 async def _after_restore(runner: Runner, entry: Entry) -> Run | None:
     relevance, start = runner.observer.relevance, Start(entry.works_at, is_fresh=False)
     run = await runner.alone(start, Write(entry))
-    if not runner.has_worked(run) and runner.outcome(run).acknowledged[0]:
-        run = await _after_late_work(runner, run, entry)
     if not runner.has_worked(run):
         return None
     first, second = relevance.of(entry.change), relevance.of(run.change)
@@ -77,23 +72,6 @@ async def _after_restore(runner: Runner, entry: Entry) -> Run | None:
         if not runner.has_worked(run) or _remembers(first, second, run.change):
             return None
     relevance.learn_repetition(entry.change, run.change)
-    return run
-
-
-async def _after_late_work(runner: Runner, run: Run, entry: Entry) -> Run:
-    """Work after the answer may have been so quick in the first run that it was not noticed."""
-    ledger, periodic_writes = runner.session.ledger, runner.session.job_finder.periodic_writes
-    recording = await ledger.after_response(run.stage.contents, run.stage.sent)
-    await recording.follow(LATE_WAIT)
-    if runner.has_worked(run := await runner.reread(run)):
-        own = [
-            replace(e, follows_response=True)
-            for e in recording.changes
-            if not periodic_writes.explain(e)
-        ]
-        entry.late = ExpectedCommits.of(
-            ledger, own, run.answered, Effect(run.change, run.sent), periodic_writes.idle
-        )
     return run
 
 

@@ -20,8 +20,9 @@ from planc_runtime.optional.overlaps.observer import LATE_WAIT, Observer
 from planc_runtime.optional.overlaps.oracle import Outcome
 from planc_runtime.optional.overlaps.sender import Sender
 from planc_runtime.optional.overlaps.session import Session
-from planc_runtime.optional.overlaps.sql_traces import interpreted
+from planc_runtime.optional.overlaps.sql_traces import interpreted, named_in
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, State, Write
+from planc_vocabulary.overlaps import JOB_WINDOW
 from planc_vocabulary.phrases import plural
 
 _PATIENCE = 0.3
@@ -137,8 +138,14 @@ class Runner:
         reply = await self.send(stage, write)
         answered = observer.now()
         before = replace(stage, contents=earlier.end.contents, sent=stage.sent + earlier.sent)
-        contents = await self._settled(before, [write.entry] if is_served(reply) else [], ())
+        if is_served(reply) and not write.entry.late.places:
+            seconds = self._patience([write.entry]) if self.is_patient else 0.0
+            rest, is_first = self.session.rest, not earlier.writes
+            contents = await rest.after(write.entry, before, seconds, is_first=is_first)
+        else:
+            contents = await self._settled(before, [write.entry] if is_served(reply) else [], ())
         run = self._run(stage, (*earlier.writes, write), (*earlier.replies, reply), contents)
+        run.change.commits.update(earlier.change.commits)
         if observer.relevance.of(run.change) != observer.relevance.of(earlier.change):
             write.entry.acknowledgement.learn(reply)
         if earlier.writes == (write,):
@@ -174,7 +181,7 @@ class Runner:
 
     async def later(self, run: Run) -> Run:
         """Read the tables of the latest run again, when a worker has had time to repair them."""
-        await self.observer.settle(self.session.quiet)
+        await self.observer.settle(self._patience([write.entry for write in run.writes]))
         return await self.reread(run)
 
     async def reread(self, run: Run) -> Run:
@@ -185,11 +192,12 @@ class Runner:
         self, stage: Stage, writes: Sequence[Write], replies: Sequence[Reply], contents: Contents
     ) -> Run:
         observer = self.observer
+        commits = self.session.job_finder.commits_in(observer.statements)
         return Run(
             stage,
             writes,
             replies,
-            change_between(stage.contents, contents, stage.fresh),
+            replace(change_between(stage.contents, contents, stage.fresh), commits=commits),
             observer.effects.count() - stage.sent,
             self.session.state_with(contents),
             tuple(observer.statements),
@@ -201,12 +209,26 @@ class Runner:
         self, before: Stage, writes: Sequence[Entry], ended: Collection[str], limit: float = 0.0
     ) -> Contents:
         """Return the tables once the jobs of some writes are done, or at their limit."""
-        if not (jobs := [write.late for write in writes if write.late.places]):
-            return await self.observer.read(ended)
-        limit = max(limit, *(each.limit for each in jobs))
-        ledger = self.session.ledger
-        progress = await await_jobs(ledger, jobs, before.contents, before.sent, limit)
-        if not self.is_patient:
-            return progress.contents
-        seconds = max(each.seconds for each in jobs)
-        return await self.observer.settle(_PATIENCE + min(3 * seconds, LATE_WAIT))
+        if jobs := [write.late for write in writes if write.late.places]:
+            limit, ledger = max(limit, *(each.limit for each in jobs)), self.session.ledger
+            contents = (
+                await await_jobs(ledger, jobs, before.contents, before.sent, limit)
+            ).contents
+        else:
+            contents = await self.observer.read(ended)
+        if self.is_patient and writes:
+            return await self.observer.settle(self._patience(writes))
+        return contents
+
+    def _patience(self, writes: Sequence[Entry]) -> float:
+        """Return the seconds without a change after which a run is at rest, in series or not."""
+        polled = self.session.job_finder.polled
+
+        def seconds_of(write: Entry) -> float:
+            if write.late.places:
+                return _PATIENCE + min(3 * write.late.seconds, LATE_WAIT)
+            # The next poll may find work whose job has so far always preceded the response.
+            changes = (each for each in write.statements if each.changes)
+            return JOB_WINDOW if named_in(changes, polled) else _PATIENCE
+
+        return max(self.session.quiet, *map(seconds_of, writes), 0.0)

@@ -6,13 +6,24 @@ A read that saves the whole row undoes that write. What it counts itself is not 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from planc_runtime.optional.overlaps.held_calls import HeldCalls
 from planc_runtime.optional.overlaps.overtaking import await_end_or_lock, undone
 from planc_runtime.optional.overlaps.points import Tier, holds
 from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.server_errors import server_errors
 from planc_runtime.optional.overlaps.stages import Entry, Start, Write
-from planc_runtime.optional.overlaps.trials import Alarm, Method, Rank, Round, Trial
+from planc_runtime.optional.overlaps.trials import (
+    Alarm,
+    Method,
+    Needless,
+    Rank,
+    Round,
+    Trial,
+    Void,
+    unless_missed,
+)
 from planc_vocabulary.overlaps import Harm
 
 
@@ -45,17 +56,26 @@ class SavingRead:
         alone, read_first, write_first = self._runs
         assert trial.point is not None
         calls = HeldCalls(runner, await runner.session.stage(self._start))
+        held, order, miss = None, [], None
         async with calls.holding(trial.point.matcher()) as hold:
-            held = await calls.send_until(hold, read, 0.0)
-            order = [(0, each) for each in observer.statements]
+            try:
+                held = await calls.send_until(hold, read, 0.0)
+            except Void as void:
+                miss = void
+                await hold.release()
+            order += [(0, each) for each in observer.statements]
             await await_end_or_lock(observer, calls.send(write), read_first)
             order += [(1, each) for each in observer.statements[len(order) :]]
         run = await runner.conclude(calls.stage, self._writes, calls.replies)
+        for each in run.statements[len(order) :]:
+            order.append((int(held is None or each.connection != held.connection), each))
+        references = {"A, then B": read_first, "B, then A": write_first}
+        alarm = Alarm(Harm.LOST_UPDATE, read.entry, trial, run, (), references, order, held)
         # A counter that both change may lose either step, which is no undone write.
         own = runner.outcome(alone).all_facts
         lost = [e for e in undone(runner, run, alone, [read_first, write_first]) if e not in own]
-        if not lost:
-            return []
-        order += [(int(e.connection != held.connection), e) for e in run.statements[len(order) :]]
-        references = {"A, then B": read_first, "B, then A": write_first}
-        return [Alarm(Harm.LOST_UPDATE, read.entry, trial, run, lost, references, order, held)]
+        alarms = [replace(alarm, places=lost)] if lost else []
+        alarms += await server_errors(runner, alarm, references.values(), calls.held_for)
+        if not (alarms or all(runner.outcome(run).acknowledged)):
+            miss = miss or Needless()
+        return unless_missed(alarms, miss)

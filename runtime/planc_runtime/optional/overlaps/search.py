@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Sequence, Sized
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from math import inf, isfinite
@@ -248,7 +248,13 @@ class Search:
 
     async def _try(self, subject: Subject, trial: Trial) -> str:
         """Return the result for the list of trials."""
-        allowed, reported = len(self.tally.allowed), len(self.alarms)
+        tally, reported = self.tally, len(self.alarms)
+        unreported: dict[str, Sized] = {
+            trial_list.UNCONFIRMED: tally.unconfirmed,
+            trial_list.ALLOWED: tally.allowed,
+            trial_list.EXCUSED: tally.excused,
+        }
+        counts = {result: len(each) for result, each in unreported.items()}
         alarms = await self._attempt(subject, trial)
         known = [each for each in alarms if self._is_known(each)]
         alarms = [each for each in alarms if not self._is_known(each)]
@@ -257,40 +263,42 @@ class Search:
             self.tally.overlapped.update(subject.entries)
         # Periodic writes would use up the repetitions, and the confirmation may show those of
         # another timer.
-        alarms = await self._without_periodic_writes(subject, alarms)
+        if await self._repeats_for_timer(subject, alarms):
+            return trial_list.REPEATED
         if failures := [alarm for alarm in alarms if alarm.fails]:
-            alarms = await self._without_periodic_writes(
-                subject, await self._confirmed(subject, failures)
-            )
+            alarms = await self._confirmed(subject, failures)
+            if await self._repeats_for_timer(subject, alarms):
+                return trial_list.REPEATED
         for alarm in alarms:
             self._report(alarm)
         # Whether another subject has shown the same cause before depends on the stack.
         if any(each.fails for each in (*known, *alarms)):
             self._harmed.add(subject)
-        found = [*known, *alarms, *self.alarms[reported:]]
-        is_allowed = self.tally.allowed[allowed:] and not found
-        return trial_list.ALLOWED if is_allowed else trial_list.result_of(found)
+        if found := [*known, *alarms, *self.alarms[reported:]]:
+            return trial_list.result_of(found)
+        results = (result for result, each in unreported.items() if len(each) > counts[result])
+        return next(results, trial_list.NO_DIFFERENCE)
 
-    async def _without_periodic_writes(self, subject: Subject, alarms: list[Alarm]) -> list[Alarm]:
-        """Drop the alarms of a trial that has met an unknown timer, and repeat that trial."""
+    async def _repeats_for_timer(self, subject: Subject, alarms: Sequence[Alarm]) -> bool:
+        """Return whether a trial has met an unknown timer. It is then pending again."""
         session = self.runner.session
         doubtful = [each for each in alarms if each.fails or each.kind is Advisory.BOOKKEEPING]
         if not doubtful:
-            return alarms
+            return False
         places = [place for alarm in doubtful for place in alarm.places]
         runs = (run for alarm in doubtful for run in (alarm.run, *alarm.references.values()))
         statements = [each for run in runs for each in run.statements]
         if not await session.job_finder.finds_further_periodic_writes(
             places, statements, session.writes
         ):
-            return alarms
+            return False
         # The periodic writes may have hidden another harm, so the repetition must not be left out.
         trial = alarms[0].trial
         if trial.rank.round is Round.FURTHER:
             trial = trial._replace(rank=Rank(Round.SECOND))
         needs_luck = trial.method is Method.NO_HOLD and any(each.fails for each in alarms)
         subject.pending.extend([trial] * (_REPETITIONS_WITHOUT_HOLD if needs_luck else 1))
-        return []
+        return True
 
     def _report(self, alarm: Alarm) -> None:
         if self._is_known(alarm):
@@ -317,14 +325,19 @@ class Search:
         """Repeat the serial runs and the trial, with more time for late work."""
         trial = alarms[0].trial
         repetitions = _REPETITIONS_WITHOUT_HOLD if trial.method is Method.NO_HOLD else _REPETITIONS
-        is_repeated = False
+        is_repeated, jobs = False, [each.late for each in subject.entries]
         with self.runner.patiently(), suppress(NoFreshRecords):
             for _ in range(repetitions if await subject.run_references() else 0):
-                with suppress(Void):
+                try:
                     again = await self._attempt(subject, trial)
-                    if any(each.fails or each.kind is Advisory.REPAIRED for each in again):
-                        return again
-                    is_repeated = True
+                except Void as void:
+                    is_repeated |= isinstance(void, Needless)
+                    continue
+                if any(each.fails or each.kind is Advisory.REPAIRED for each in again):
+                    return again
+                is_repeated = True
+        if is_repeated and jobs != [each.late for each in subject.entries]:
+            return []  # The first attempt was read before a job that has only now been found.
         if is_repeated:
             once = (replace(each, kind=Advisory.NOT_RECURRING) for each in alarms)
             return [replace(e, is_forbidden=e.is_forbidden_by(self.block.rules)) for e in once]

@@ -19,7 +19,6 @@ from planc_runtime.optional.overlaps.sender import Call
 
 _PROBE = HttpRequest("GET", "/planc-probe")
 _PROBE_TIMEOUT = 0.5
-_LISTEN_PATIENCE, _LISTEN_POLL = 30.0, 0.01
 
 
 @dataclass(slots=True)
@@ -33,8 +32,6 @@ class Services:
     """The most seconds that a restart has taken."""
     workers: set[str] = field(init=False)
     """The machines of the nodes that have no port, neither a declared nor an open one."""
-    _without_declared_port: set[str] = field(default_factory=set)
-    """The machines of the servers that were seen to listen. No probe waits for their start."""
 
     def __post_init__(self) -> None:
         nodes = self.nodes
@@ -43,9 +40,7 @@ class Services:
 
     def find_listeners(self) -> None:
         """Remove the servers from `workers`. One behind a proxy may still have been starting."""
-        servers = {name for name in self.workers if self.listens(self.topology.node_on(name))}
-        self.workers -= servers
-        self._without_declared_port |= servers
+        self.workers -= {e for e in self.workers if self.listens(self.topology.node_on(e))}
 
     @property
     def nodes(self) -> list[ClusterNode]:
@@ -62,9 +57,8 @@ class Services:
 
     def listens(self, node: ClusterNode) -> bool:
         """A server may declare no port, and a worker may share its image's."""
-        world = self.topology.world
-        if node.running and isinstance(world, ReportsListeners):
-            return bool(world.listeners(node.machine))
+        if node.running and isinstance(self.topology.world, ReportsListeners):
+            return self.waiter.readiness.listens(node)
         return bool(node.placement.ports)
 
     def cluster_of(self, machine: str) -> str:
@@ -104,17 +98,7 @@ class Services:
         except CannotRun as error:
             message = f"after a write was interrupted, {error.message}"
             raise StepFailed(message, help=error.help) from None
-        await self._wait_until_listening(nodes)
         self.longest_start = max(self.longest_start, time.monotonic() - began)
-
-    async def _wait_until_listening(self, nodes: Collection[ClusterNode]) -> None:
-        """A proxy would refuse the retry of a write, which would hide what the crash has left."""
-        deadline = time.monotonic() + _LISTEN_PATIENCE
-        for node in (each for each in nodes if each.machine in self._without_declared_port):
-            while node.running and not self.listens(node):
-                if time.monotonic() > deadline:
-                    return  # The trial's next call then fails, and is judged.
-                await asyncio.sleep(_LISTEN_POLL)
 
     async def restart_in_order(self, nodes: Collection[ClusterNode]) -> None:
         """Start each cluster after those that it depends on."""

@@ -39,6 +39,7 @@ from planc_runtime.optional.overlaps.earlier_steps import Definition, needed_by,
 from planc_runtime.optional.overlaps.get_writes import GetWrites
 from planc_runtime.optional.overlaps.job_finder import JobFinder
 from planc_runtime.optional.overlaps.ledger import Ledger, Recording
+from planc_runtime.optional.overlaps.rest import Rest
 from planc_runtime.optional.overlaps.sender import Call, Sender
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, State, links_with_own_effect
@@ -90,6 +91,7 @@ class Session:
         self._databases = observer.databases
         self.quiet = _WORKER_QUIET if ledger.workers else _QUIET
         self.job_finder = JobFinder(ledger, block.jobs)
+        self.rest = Rest(self.job_finder)
         self._states: dict[int, State] = {}
         self._before_slow_work: State | None = None
         """The state that the last write has left at first, if a slow job has changed it since."""
@@ -102,7 +104,7 @@ class Session:
         self.stages = 0
         """The number of starts that have been prepared. Each replaces the one before."""
         self.entries: dict[int, Entry] = {}
-        self.get_writes = GetWrites(observer, sender, self.entries.values())
+        self._get_writes = GetWrites(observer, block.rules)
         self.writes: list[Entry] = []
         self.reads: list[Entry] = []
         self.refused: list[Entry] = []
@@ -156,7 +158,8 @@ class Session:
         await self.job_finder.watch_end()
         await self._remember(len(self.steps))
         self._restore_mocks = self._observer.effects.checkpoint()
-        await self.get_writes.mark(self.send_again if self.may_restore else None)
+        send_again = self.send_again if self.may_restore else None
+        await self._get_writes.mark(self.entries.values(), send_again)
         self._learn_bookkeeping()
         for entry in list(self.entries.values()):
             await self._find_working_state(entry)
@@ -306,7 +309,11 @@ class Session:
         observer = self._observer
         recording = await self._send(entry, stage)
         is_write = entry.is_link or not entry.call.is_declared_read
-        if is_served(entry.reply) and (is_write or self.get_writes.looks_like_write(entry)):
+        if not is_write and entry.at_response.facts:
+            credentials = self._sender.credentials()
+            observer.relevance.bookkeeping.learn_sessions(recording.contents, credentials)
+            is_write = bool(self._get_writes.records_in(entry, entry.at_response))
+        if is_served(entry.reply) and is_write:
             await self._follow(entry, recording, quiet)
         self.job_finder.note(entry, stage, recording)
         has_effect = bool(entry.change.facts or entry.sent)
@@ -345,9 +352,9 @@ class Session:
         entry.at_response = change_between(stage.contents, recording.contents)
         # The rows of a first visit are a session, even if they do not show its cookie.
         is_first_visit = call.user in self._sender.with_cookies() - known_users
-        entry.opens_session = is_first_visit and not entry.at_response.rows
+        opens_session = is_first_visit and not entry.at_response.rows
         may_be_checked = call.is_flow or (self._has_invariants and self.steps[entry.position].name)
-        if call.is_declared_read and not (entry.opens_session or may_be_checked):
+        if call.is_declared_read and not (opens_session or may_be_checked):
             entry.is_link = only_confirms(entry.reply)
         return recording
 
@@ -428,7 +435,7 @@ class Session:
         # If a block has only GET requests, any of them may be a write.
         entries = list(self.entries.values())
         if all(each.call.is_declared_read for each in entries):
-            return entries
+            return [each for each in entries if not each.keeps_books]
         return [each for each in entries if each.is_writing_get or not each.call.is_declared_read]
 
     def _learn_bookkeeping(self) -> None:

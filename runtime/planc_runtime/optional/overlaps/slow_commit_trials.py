@@ -6,75 +6,75 @@ import asyncio
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from planc_runtime.interfaces.sql_statements import SqlStatement
-from planc_runtime.optional.overlaps.changes import Place
-from planc_runtime.optional.overlaps.held_calls import HeldCalls
+from planc_runtime.interfaces.sql_statements import AnswerHold, SqlStatement
+from planc_runtime.optional.overlaps.changes import Place, tables_at
+from planc_runtime.optional.overlaps.interruption_trials import Interruptions
 from planc_runtime.optional.overlaps.oracle import differing, exceeds, is_missing
 from planc_runtime.optional.overlaps.points import Point, commits_of_records, points_of
-from planc_runtime.optional.overlaps.repeatability import repeatable_run
 from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.services import Services
 from planc_runtime.optional.overlaps.sql_traces import mentions
-from planc_runtime.optional.overlaps.stages import Start
-from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Method, Rank, Round, Trial, Void
+from planc_runtime.optional.overlaps.stages import Stage
+from planc_runtime.optional.overlaps.trials import (
+    Advisory,
+    Alarm,
+    Method,
+    Rank,
+    Round,
+    Tally,
+    Trial,
+)
 from planc_vocabulary.overlaps import Harm
 
 _SHORTEST_DELAY, _LONGEST_DELAY = 0.5, 3.0
 _QUICK_JOB = 0.2
+_REFERENCES = 4
+"""A job may overtake its commit without planc's help, and the reference must have the job."""
 
 
-class SlowCommits:
-    """A `Subject`. `whole` is a run of the write without a fault."""
-
-    def __init__(self, runner: Runner, whole: Run) -> None:
-        self._runner = runner
-        self._whole = whole
-        self._entry = whole.writes[0].entry
-        self.entries = [self._entry]
+class SlowCommits(Interruptions):
+    def __init__(self, runner: Runner, services: Services, tally: Tally, whole: Run) -> None:
+        super().__init__(runner, services, tally, whole)
         self.pending = [
             Trial(Method.SLOW_COMMIT, Rank(Round.SECOND), point) for point in _before_commits(whole)
         ]
 
     async def run_references(self) -> bool:
-        whole = await repeatable_run(self._runner, self._entry)
-        if whole and whole.stage.start == self._whole.stage.start:
-            self._runner.observer.relevance.learn_repetition(self._whole.change, whole.change)
-        self._whole = whole or self._whole
-        return whole is not None
+        usual, runs = self._entry.change.commits | self._whole.change.commits, []
+        for _ in range(_REFERENCES):
+            if not await super().run_references():
+                return False
+            runs.append(self._whole)
+            if self._whole.change.commits >= usual:
+                return True
+        alike = (each for each in runs if each.stage.start == self._start)
+        self._whole = max(alike, key=lambda each: each.change.commits.total(), default=self._whole)
+        return True
 
-    async def attempt(self, trial: Trial) -> list[Alarm]:
-        runner, entry = self._runner, self._entry
-        assert trial.point is not None
-        stage = await runner.session.stage(Start(entry.works_at, entry.needs_fresh_records))
-        calls = HeldCalls(runner, stage)
-        async with calls.holding(trial.point.matcher()) as hold:
-            held = await calls.send_until(hold, self._whole.writes[0], 0.1)
-            delay = min(_SHORTEST_DELAY + 2 * entry.late.seconds, _LONGEST_DELAY)
-            await hold.release(delay=delay)
-            # Some frameworks answer before they commit, and no run awaits a very quick job.
-            await asyncio.sleep(delay + _QUICK_JOB)
-        run = await runner.conclude(stage, self._whole.writes, calls.replies)
-        if not entry.acknowledgement.matches(calls.replies[0]):
-            raise Void
-        order = [(0, each) for each in run.statements]
-        alarm = Alarm(
-            Harm.PARTIAL_WRITE, entry, trial, run, (), {"whole": self._whole}, order, held
-        )
-        return await self._judge(alarm, held)
+    async def _inject(
+        self, trial: Trial, stage: Stage, hold: AnswerHold, held: SqlStatement
+    ) -> None:
+        delay = min(_SHORTEST_DELAY + 2 * self._entry.late.seconds, _LONGEST_DELAY)
+        await hold.release(delay=delay)
+        # Some frameworks answer before they commit, and no run awaits a very quick job.
+        await asyncio.sleep(delay + _QUICK_JOB)
 
-    async def _judge(self, alarm: Alarm, held: SqlStatement) -> list[Alarm]:
-        runner, run = self._runner, alarm.run
-        undone = self._undone(run, held)
-        if undone and runner.is_patient:
+    async def _judge(self, alarm: Alarm) -> list[Alarm]:
+        runner, run, held = self._runner, alarm.run, alarm.held
+        if held is None or not alarm.is_acknowledged:
+            return await super()._judge(alarm)
+        if (undone := self._undone(run, held)) and runner.is_patient:
             async for _ in runner.observer.while_repairable(self._whole.change.tables):
                 if not self._undone(run := await runner.reread(run), held):
                     return [replace(alarm, kind=Advisory.REPAIRED, places=undone)]
             undone = self._undone(run, held)
-        alarms = alarm.of_violations(await runner.violations(run))
         if undone:
-            alarms.append(replace(alarm, run=run, places=undone))
-        elif others := self._differences(run):
-            alarms.append(replace(alarm, kind=Advisory.DOUBTFUL_ACKNOWLEDGEMENT, places=others))
-        return alarms
+            return [replace(alarm, kind=Harm.PARTIAL_WRITE, run=run, places=undone)]
+        found = self._difference(run)
+        if found and self._entry.late.tables.issuperset(tables_at(found.places)):
+            # A job that has come too early and was retried may leave a record of that.
+            return [replace(alarm, kind=Advisory.DOUBTFUL_ACKNOWLEDGEMENT, places=found.places)]
+        return await super()._judge(alarm)
 
     def _differences(self, run: Run) -> list[Place]:
         now, whole = (self._runner.outcome(each).facts for each in (run, self._whole))
@@ -83,7 +83,7 @@ class SlowCommits:
             place
             for place in differing(now, whole)
             if place in whole and (place not in shared or place not in now)
-            if not exceeds(place.part, now, whole)  # A timer or a retry may add rows.
+            if not exceeds(place.part, now, whole)  # Further rows are no missing job.
         ]
 
     def _undone(self, run: Run, held: SqlStatement) -> list[Place]:
@@ -113,10 +113,8 @@ def _updates(statements: Iterable[SqlStatement], table: str) -> int:
 
 
 def _before_commits(whole: Run) -> Iterator[Point]:
-    """Yield the last statement of each transaction of a request that has a job."""
+    """Yield the last statement of each transaction of a request."""
     entry = whole.writes[0].entry
-    if not entry.late.places and len({each.sender for each in whole.statements}) < 2:
-        return
     points = [each for each in points_of(whole.trace) if not each.statement.is_embedded]
     for commit in commits_of_records(points, entry):
         statement = commit.statement

@@ -63,13 +63,15 @@ class Entry:
     is_cached: bool = False
     """Whether it is a read that needs fewer statements when it is repeated."""
     expires: bool = False
-    """Whether it is a read whose old answer has been seen to expire, which is slow to await."""
+    """Whether it is a read whose old answer has expired after an incident. That wait is slow."""
+    expires_after_overlap: bool | None = None
+    """The same after an overlap. It is None until that has been awaited."""
     is_link: bool = False
     """Whether it is a `GET` that is answered like a write. It is one if it changes a record."""
     is_writing_get: bool = False
-    """Whether it is a `GET` that is answered like a read, but changes a record."""
-    opens_session: bool = False
-    """Whether it gets the first cookie of its client, and changes no earlier row."""
+    """Whether it is a `GET` that changes a record."""
+    keeps_books: bool = False
+    """Whether it is a `GET` that changes only what an `allow bookkeeping` line accepts."""
     is_read: bool = False
     """Whether it is declared as a read, and has not turned out to be a write."""
 

@@ -11,7 +11,6 @@ from planc_runtime.optional.overlaps.broken_reads import distinct
 from planc_runtime.optional.overlaps.cache_entries import CacheEntries
 from planc_runtime.optional.overlaps.changes import change_between
 from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR, Incidents
-from planc_runtime.optional.overlaps.observer import SWEEPER_WAIT
 from planc_runtime.optional.overlaps.runs import Runner
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
 from planc_runtime.optional.overlaps.views import Telltale, View, Views, telltales
@@ -65,7 +64,7 @@ class StaleReads:
 
     @spends(Phase.REPAIRS)
     async def lag(self, stage: Stage, before: View) -> Lag | None:
-        """Wait until the reads show the write, unless Redis tells when its entry expires."""
+        """Wait until the reads show the write, unless Redis ends the old answer in time."""
         incidents, now = self.incidents, self.runner.observer.now
         began, last = now(), None
         old = {(each.read, each.path): each.now for each in telltales(before, self._after)}
@@ -86,10 +85,8 @@ class StaleReads:
                 expires = await self._entries.expires_within(stage, last.read, left)
                 if expires and all(each.read is last.read for each in stale):
                     break
-                if is_known or waited > self._time_for_repair(expires):
-                    # An unconfirmed alarm costs only its confirmation, which waits for longer.
-                    if self.runner.is_patient or left < 0:
-                        incidents.stale_reads.add(last.read)
+                if is_known or left < 0:
+                    incidents.stale_reads.add(last.read)
                     lifetime = await self._entries.seconds_left(stage, last.read)
                     return Lag(last._replace(seconds_left=lifetime), has_ended=False)
             await asyncio.sleep(_POLL)
@@ -97,13 +94,6 @@ class StaleReads:
             return None
         last.read.expires = True
         return Lag(last, has_ended=True)
-
-    def _time_for_repair(self, expires: bool | None) -> float:
-        """If the entry stays, only a later attempt of the service can still remove it."""
-        services, write = self.incidents.services, self.write.entry
-        if expires is not False or write.late.places or services.workers:
-            return LONGEST_REPAIR
-        return SWEEPER_WAIT if self.runner.is_patient else _BRIEF
 
     async def _filled(self, start: Start, reads: list[Entry]) -> tuple[Stage, View]:
         runner, observer = self.runner, self.runner.observer

@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from itertools import combinations_with_replacement
 
+from planc_runtime.optional.overlaps.broken_reads import distinct
 from planc_runtime.optional.overlaps.cache_trials import CacheFill
 from planc_runtime.optional.overlaps.changes import Aspect
 from planc_runtime.optional.overlaps.incident_trials import IncidentTrials
@@ -71,7 +72,7 @@ class Subjects:
                 subjects.append(self._pair([choice], Distance.SAME_TABLE))
             if self._is_selected(entry):
                 subjects.append(Interruptions(self.runner, self.services, self.tally, run))
-                subjects.append(SlowCommits(self.runner, run))
+                subjects.append(SlowCommits(self.runner, self.services, self.tally, run))
             if entry.late.places:
                 for later in runs:
                     if entry.position < later.earliest and self._is_selected(entry, later):
@@ -83,8 +84,9 @@ class Subjects:
                 may_undo = not set(session.places_saved_by(read)).isdisjoint(entry.places)
                 if may_undo and self._is_selected(read, entry):
                     subjects.append(SavingRead(self.runner, read, entry))
-            for read in cached_reads(session.reads, entry):
-                if self._is_selected(read, entry) and read.earliest <= entry.works_at:
+            cached = [e for e in cached_reads(session.reads, entry) if e.earliest <= entry.works_at]
+            for read in distinct(cached):
+                if self._is_selected(read, entry):
                     subjects.append(CacheFill(self.runner, read, entry, self.services))
         return subjects
 

@@ -15,7 +15,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.interfaces.node import HasPid
 from planc_runtime.optional.databases.contents import Contents, Counters, DatabaseError, Databases
-from planc_runtime.optional.overlaps.bookkeeping import Bookkeeping
+from planc_runtime.optional.overlaps.bookkeeping import Bookkeeping, tables_like_bookkeeping
 from planc_runtime.optional.overlaps.changes import Aspect, change_between
 from planc_runtime.optional.overlaps.database_access import open_databases
 from planc_runtime.optional.overlaps.ledger import POLL_WITHOUT_COMMITS, Ledger
@@ -49,6 +49,7 @@ class TableStates:
             "describe_tables": self._describe,
             "save_tables": self._save,
             "compare_tables": self._compare,
+            "find_bookkeeping": self._find_bookkeeping,
             "restore_tables": self._restore,
             "spread_ids": self._spread_ids,
             "watch_idle_tables": self._watch_idle,
@@ -171,6 +172,10 @@ class TableStates:
 
     async def _compare(self, before: int, after: int) -> list[tuple[str, str, str]]:
         return _touches(self._states[before].contents, self._states[after].contents)
+
+    async def _find_bookkeeping(self, before: int, after: int, shown: Sequence[str]) -> list[str]:
+        change = change_between(self._states[before].contents, self._states[after].contents)
+        return sorted(tables_like_bookkeeping(change, set(shown)))
 
     async def _restore(self, state: int) -> str:
         """Return the reason if that fails."""

@@ -15,6 +15,12 @@ NOT_NEEDED = "not needed"
 """The trial cannot show a bug, as with an incident of a service that the write does not use."""
 
 
+EXCUSED = "excused"
+REPEATED = "repeated"
+"""It has met an unknown timer, so that only its repetition is judged."""
+UNCONFIRMED = "went wrong, and could not be repeated"
+
+
 class ListedTrial(NamedTuple):
     calls: str
     schedule: str
@@ -27,7 +33,7 @@ def listed(subject: Subject, trial: Trial, result: str) -> ListedTrial:
 
 
 def result_of(alarms: Sequence[Alarm]) -> str:
-    return ", ".join(dict.fromkeys(each.symptom for each in alarms)) or NO_DIFFERENCE
+    return ", ".join(dict.fromkeys(each.symptom for each in alarms))
 
 
 def _schedule(trial: Trial, names: Sequence[str]) -> str:
@@ -43,5 +49,7 @@ def _schedule(trial: Trial, names: Sequence[str]) -> str:
         return f"{trial.method.value}, {names[trial.first]} first"
     statement, occurrence = trial.point.statement, trial.point.occurrence
     number = f" (no. {occurrence})" if occurrence > 1 else ""
+    if trial.point.after is not None:
+        number += f" after {trial.point.after.statement.label}"
     sender = f"the job of {names[trial.first]}" if trial.is_late else names[trial.first]
     return f"{trial.method.value}, at {statement.label}{number} of {sender}"

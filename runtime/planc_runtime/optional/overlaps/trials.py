@@ -26,7 +26,7 @@ from planc_runtime.plan.requests import Http
 from planc_vocabulary import excuses
 from planc_vocabulary.overlaps import ADVISORY, Harm
 
-_OF_BOTH_CALLS = (Harm.BOTH_SUCCEED, Harm.NOT_SERIAL)
+_OF_BOTH_CALLS = (Harm.BOTH_SUCCEED, Harm.NOT_SERIAL, Harm.WRONG_ANSWER)
 """The harms for which neither call of a pair is more to blame."""
 
 
@@ -104,8 +104,7 @@ class Advisory(Enum):
     """A difference that fails only under `expect no advisory`."""
 
     BOOKKEEPING = auto()
-    MIXED_ANSWERS = auto()
-    SERVER_ERROR = auto()
+    TURNED_AWAY = auto()
     NOT_RECURRING = auto()
     DOUBTFUL_ACKNOWLEDGEMENT = auto()
     NEEDS_RESTART = auto()
@@ -118,7 +117,6 @@ class Advisory(Enum):
 class Excuse(Enum):
     """A difference that passes. Each value is the name of a row in the table of excuses."""
 
-    DOUBLE_CLICK = excuses.DOUBLE_CLICK.name
     OTHER_REQUESTS = excuses.OTHER_REQUESTS.name
     BOOKKEEPING = excuses.BOOKKEEPING.name
 
@@ -142,6 +140,8 @@ class Alarm:
     """What does not fit `places`, such as the row that a lost amount should have gone to."""
     is_forbidden: bool = False
     """Whether a line of the plan makes an advisory or an undecided harm a failure."""
+    is_undisturbed: bool = False
+    """Whether the trial's fault or overlap did not come about, so that its call only ran."""
 
     @property
     def fails(self) -> bool:
@@ -150,8 +150,6 @@ class Alarm:
 
     @property
     def is_undecided(self) -> bool:
-        if self.kind is Harm.STALE_READ and self.trial.incident is not None:
-            return False  # The entry has had its time to expire.
         return isinstance(self.kind, Harm) and self.kind.needs_decision and not self.is_forbidden
 
     @property
@@ -197,6 +195,13 @@ class Alarm:
         places = [each for each in self.places if each.table not in tables]
         is_allowed = None in tables or (self.places and not places)
         return None if is_allowed else replace(self, places=places)
+
+    def is_accepted_with(self, allowed: Alarm, rules: Sequence[CallRule]) -> bool:
+        """Return whether it is an undecided form of a weakness that a line already allows."""
+        if not (self.is_undecided and self.has_cause_of(allowed)):
+            return False
+        alike = replace(self, kind=allowed.kind, culprit=allowed.culprit)
+        return alike.without_allowed(rules) is None
 
     def is_forbidden_by(self, rules: Sequence[CallRule]) -> bool:
         calls = (*self.calls, self.culprit.call.name)
@@ -256,6 +261,15 @@ class Void(Exception):
 
 class Needless(Void):
     """A trial has turned out to be unnecessary, as when a call skips the rows that planc locks."""
+
+
+def unless_missed(alarms: list[Alarm], miss: Void | None) -> list[Alarm]:
+    """Return the alarms of a trial. One that has missed its aim raises `miss` if it did no harm."""
+    if miss is None:
+        return alarms
+    if harms := [each for each in alarms if each.fails]:
+        return harms
+    raise miss
 
 
 class Excusal(NamedTuple):

@@ -88,13 +88,17 @@ class Views:
     async def await_usual(self, stage: Stage, start: Start, orders: Sequence[Order]) -> View:
         """Give the reads time to show what they have shown after one of some orders."""
         view = await self.read_after_fault(stage)
-        known = [seen for order in orders if (seen := self._seen[start, order])]
-        if known and all(telltale_among(view, seen) for seen in known):
+        if self.known_telltale(view, start, orders):
             async for _ in self._runner.observer.while_repairable(()):
-                view = await self.read(stage)
-                if not all(telltale_among(view, seen) for seen in known):
+                if not self.known_telltale(view := await self.read(stage), start, orders):
                     break
         return view
+
+    def known_telltale(self, view: View, start: Start, orders: Sequence[Order]) -> Telltale | None:
+        """Like `telltale`, but only with the serial runs that have been made so far."""
+        known = (seen for order in orders if (seen := self._seen[start, order]))
+        found = [telltale_among(view, seen) for seen in known]
+        return found[0] if found and all(found) else None
 
     async def _repeat(self, start: Start, order: Order) -> None:
         """A later run shows what follows the clock, and a second read what reads change."""

@@ -62,9 +62,9 @@ def test_the_expiry_of_an_answer(server, read, expires, monkeypatch):  # noqa: F
         runner = Mock(**{"sender.send": AsyncMock(side_effect=lambda _: read(redis))})
         entries = cache_entries.CacheEntries(runner, services)
         await entries.learn(Mock(), ["read"])
+        assert await entries.expires_within(Mock(), "read", 90) is bool(expires)
         left = await entries.seconds_left(Mock(), "read")
-        assert (None if left is None else left <= 90) is expires
-        return await entries.expires_within(Mock(), "read", 90)
+        return None if left is None else left <= 90
 
     with Redis(HOST, port, db=3, protocol=2) as redis:
         redis.set("session", 1, ex=WEEK)

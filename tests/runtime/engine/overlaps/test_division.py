@@ -87,9 +87,7 @@ def explore(seed, lives):
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("lives", [[1000], [1000] * 3, [1000] * 14, [0], [2, 1000], [9]])
 def test_the_trials_and_the_alarms_are_those_of_one_stack(seed, lives, monkeypatch):
-    monkeypatch.setattr(
-        Search, "_without_periodic_writes", AsyncMock(side_effect=lambda _, alarms: alarms)
-    )
+    monkeypatch.setattr(Search, "_repeats_for_timer", AsyncMock(return_value=False))
     trials, alarms = explore(seed, [])
 
     assert alarms

@@ -1,66 +1,52 @@
-"""A GET that updates the statistics of its route remains a read."""
+"""A GET that changes a record is a write, unless a line of the plan allows its bookkeeping."""
 
-from decimal import Decimal
-from types import SimpleNamespace
+import time
 from unittest.mock import Mock
 
 import pytest
 
-from planc_runtime.interfaces.sql_statements import SqlStatement
-from planc_runtime.optional.overlaps.changes import Aspect, Change, Place
+from planc_runtime.optional.databases.contents import TableRows
+from planc_runtime.optional.overlaps.bookkeeping import tables_like_bookkeeping
+from planc_runtime.optional.overlaps.changes import change_between
 from planc_runtime.optional.overlaps.get_writes import GetWrites
+from planc_runtime.optional.overlaps.relevance import Relevance
+from planc_runtime.plan.overlaps import CallRule
+from planc_vocabulary.overlaps import BOOKKEEPING, UNTESTED
 
-UPDATE = "update metrics set total_time = total_time + 7"
-
-
-def call(name, tables, *texts, is_get=False):
-    change = Change({Place(Aspect.CELL, table, name, name): Decimal(7) for table in tables})
-    return Mock(
-        call=SimpleNamespace(name=name, is_declared_read=is_get),
-        change=change,
-        at_response=change,
-        opens_session=False,
-        statements=[
-            SqlStatement("web", "1", "", text, 0.0, changes=not text.startswith("select"))
-            for text in texts
-        ],
-    )
+POST = {"id": 1, "views": 7, "seen": None}
 
 
-def looks_like_write(read, *others):
-    observer = Mock()
-    observer.relevance.bookkeeping.keyed_by_credential = set()
-    observer.relevance.with_bookkeeping = lambda change: change.facts
-    return GetWrites(observer, Mock(), [read, *others]).looks_like_write(read)
-
-
-SHOW = call("show", ["metrics"], "select * from alerts", UPDATE, is_get=True)
-CREATE = call("create", ["alerts", "metrics"], UPDATE)
-DELETE = call("delete", ["alerts", "metrics"], UPDATE)
-
-
-def test_a_get_that_only_updates_the_statistics_is_a_read():
-    assert not looks_like_write(SHOW, CREATE, DELETE)
+def change_to(*rows):
+    return change_between(*({"posts": TableRows(("id",), list(e))} for e in ([POST], rows)))
 
 
 @pytest.mark.parametrize(
-    "calls",
+    ("rule", "is_write"),
     [
-        pytest.param([SHOW, CREATE, CREATE], id="only one operation shares the table"),
-        pytest.param([SHOW, CREATE, call("reset", ["metrics"])], id="it is a write's record"),
-        pytest.param(
-            [SHOW, CREATE, DELETE, call("report", [], "select * from metrics", is_get=True)],
-            id="a call queries the table",
-        ),
-        pytest.param(
-            [call("show", ["metrics"], "", is_get=True), CREATE, DELETE],
-            id="the statements have no text",
-        ),
-        pytest.param(
-            [call("ping", ["alerts", "metrics"], UPDATE, is_get=True), CREATE, DELETE],
-            id="it also changes a record",
-        ),
+        (CallRule(BOOKKEEPING, "api.show", None), False),
+        (CallRule(BOOKKEEPING, "api.show", "posts"), False),
+        (CallRule(BOOKKEEPING, "api.show", "visits"), True),
+        (CallRule(BOOKKEEPING, "api.list", None), True),
+        (CallRule(UNTESTED, "api.show", None), True),
     ],
 )
-def test_any_other_change_makes_it_a_write(calls):
-    assert looks_like_write(*calls)
+def test_only_its_own_line_keeps_a_counting_get_a_read(rule, is_write):
+    finder, read = GetWrites(Mock(relevance=Relevance()), [rule]), Mock(**{"call.name": "api.show"})
+
+    assert bool(finder.records_in(read, change_to(POST | {"views": 8}))) == is_write
+
+
+@pytest.mark.parametrize(
+    ("rows", "shown", "is_proposed"),
+    [
+        pytest.param([POST | {"views": 8, "seen": int(time.time())}], [], True, id="a count"),
+        pytest.param([POST, {"id": 2, "seen": "by a robot"}], [], True, id="a log"),
+        pytest.param([POST | {"views": 8}], ["8"], False, id="the next number"),
+        pytest.param([POST | {"views": 6}], [], False, id="a credit"),
+        pytest.param([POST, {"id": 2, "seen": "x7f"}], ["x7f"], False, id="a new code"),
+        pytest.param([POST, {"id": 2, "views": 1}], [], False, id="a row of numbers"),
+        pytest.param([], [], False, id="a deletion"),
+    ],
+)
+def test_init_proposes_the_line_only_for_bookkeeping(rows, shown, is_proposed):
+    assert bool(tables_like_bookkeeping(change_to(*rows), shown)) == is_proposed

@@ -173,7 +173,7 @@ def test_a_trial_that_an_unknown_timer_has_spoilt_is_repeated(service, method, r
     alarm = MagicMock(places=[EVENTS], trial=Trial(method, Rank(Round.FURTHER)))
     subject = Mock(pending=[])
 
-    assert asyncio.run(search._without_periodic_writes(subject, [alarm])) == []
+    assert asyncio.run(search._repeats_for_timer(subject, [alarm]))
     assert subject.pending == [Trial(method, Rank(Round.SECOND))] * repetitions
     assert service.observer.relevance.timed >= {EVENTS}
 

@@ -9,18 +9,17 @@ from unittest.mock import Mock
 
 import pytest
 
+from planc_runtime.optional.databases.contents import TableRows
 from planc_runtime.optional.overlaps import finding_text
 from planc_runtime.optional.overlaps.accounting import Gap
-from planc_runtime.optional.overlaps.changes import Aspect, Place
+from planc_runtime.optional.overlaps.answers import in_order, leaves_of
+from planc_runtime.optional.overlaps.changes import Aspect, Place, change_between
 from planc_runtime.optional.overlaps.conclusion import Conclusion
-from planc_runtime.optional.overlaps.excused import excuses_of
 from planc_runtime.optional.overlaps.finding_text import headline, question
 from planc_runtime.optional.overlaps.job_finder import JobFinder
 from planc_runtime.optional.overlaps.trials import (
     Advisory,
     Alarm,
-    Excusal,
-    Excuse,
     Method,
     Tally,
     Trial,
@@ -76,28 +75,34 @@ def test_a_known_harm_after_an_error_hides_none_after_a_success():
     ]
 
 
-def test_the_printed_lines_allow_all_that_a_finding_stands_for():
+def test_one_printed_line_allows_all_that_a_finding_stands_for():
     first = after_crash(Harm.UNFINISHED_WRITE, ["votes", "polls"])
     wider = after_crash(Harm.UNFINISHED_WRITE, ["votes", "badges"])
     other_kind = after_crash(Harm.REPEATED_EFFECT, ["polls"])
     alarms = [first, wider, other_kind]
+    rules = [CallRule(Harm.UNFINISHED_WRITE, "api.vote", None)]
 
-    printed = re.findall(r'allow (\S+) by (\S+) in "(\w+)"', question(first, alarms))
-
-    assert not wider.adds_nothing_to([first])
-    assert first.adds_nothing_to(alarms)
     assert findings_among(alarms, []) == [(first, None)]
-    assert [e.without_allowed([CallRule(*line) for line in printed]) for e in alarms] == [None] * 3
+    assert re.findall("`(allow .*?)`", question(first, alarms)) == [
+        'allow unfinished-write by api.vote "REASON"'
+    ]
+    assert [each.without_allowed(rules) for each in (first, wider)] == [None, None]
+    assert other_kind.is_accepted_with(first, rules)
 
 
-def test_a_double_click_is_printed_with_the_line_that_makes_it_fail():
-    click = after_crash(Excuse.DOUBLE_CLICK, [], is_acknowledged=True)
+@pytest.mark.parametrize(
+    "other",
+    [
+        pytest.param(after_crash(Harm.LOST_DATA, ["votes"]), id="a certain harm"),
+        pytest.param(after_crash(Harm.LOST_JOB, ["votes"], is_acknowledged=True), id="a success"),
+        pytest.param(after_crash(Harm.REPEATED_EFFECT, ["votes", "mail"]), id="a further table"),
+    ],
+)
+def test_a_line_allows_no_other_weakness(other):
+    allowed = after_crash(Harm.UNFINISHED_WRITE, ["votes"])
 
-    [excused] = excuses_of(Tally(excused=[Excusal(click.kind, "api.vote", [])] * 2))
-
-    assert (excused.name, excused.count, click.fails) == ("double click", 2, False)
-    assert excused.text.endswith("expect no advisory by api.vote")
-    assert click.is_forbidden_by([CallRule(ADVISORY, "api.vote", None)])
+    assert 'by api.vote in "votes" "REASON"' in question(allowed, [allowed])
+    assert not other.is_accepted_with(allowed, [CallRule(allowed.kind, "api.vote", "votes")])
 
 
 def test_a_known_harm_excuses_no_unconfirmed_one_of_another_kind(monkeypatch):
@@ -129,17 +134,45 @@ def test_a_response_that_was_wrong_once_is_named():
 
 
 @pytest.mark.parametrize(
-    ("seconds_left", "words"),
-    [(594.2, "for another 594 s"), (inf, "without an expiry"), (None, "watched it for at least")],
+    ("seconds_left", "is_cached", "words"),
+    [
+        (594.2, False, ["for up to 594 s more", "cache"]),
+        (inf, False, ["without an expiry", "cache"]),
+        (None, True, ["cache"]),
+        (None, False, []),
+    ],
 )
-def test_a_stale_read_says_how_long_it_stays(seconds_left, words, monkeypatch):
+def test_a_stale_read_names_only_a_cache_that_was_seen(seconds_left, is_cached, words, monkeypatch):
     monkeypatch.setattr(finding_text, "exchange_of", lambda _: Mock(request="GET /votes"))
-    telltale = Telltale(VOTE, None, ("count",), ["1"], ["2"], seconds_left)
-    alarm = replace(LOST, kind=Harm.STALE_READ, places=(), telltale=telltale)
+    telltale = Telltale(Mock(is_cached=is_cached), None, ("count",), ["1"], ["2"], seconds_left)
+    alarm = replace(LOST, kind=Harm.STALE_READ, run=Mock(writes=()), places=(), telltale=telltale)
 
-    *_, lifetime, _remedy = finding_text.rows(alarm)
+    _field, _in_series, _now, *advice = finding_text.rows(alarm)
 
-    assert words in lifetime
+    assert len(advice) == len(words)
+    assert all(word in line for word, line in zip(words, advice, strict=True))
+    assert not alarm.is_undecided
+
+
+def test_evidence_shows_a_list_as_it_is_stored_from_its_first_difference():
+    def run_that_leaves(*last):
+        before, after = (
+            {"lists": TableRows(("id",), [{"id": 1, "states": ["VALID"] * 6 + [*each]}])}
+            for each in (["VALID", "VALID"], last)
+        )
+        return Mock(change=change_between(before, after), writes=())
+
+    references = {"A, then B": run_that_leaves("SUSPENDED", "GONE")}
+    place = Place(Aspect.CELL, "lists", "id = 1", "states")
+    alarm = replace(
+        LOST, run=run_that_leaves("VALID", "GONE"), references=references, places=[place]
+    )
+
+    _row, in_series, now, _remedy = finding_text.rows(replace(alarm, culprit=Mock(statements=())))
+
+    assert in_series.endswith(""""VALID", "SUSPENDED", "GONE"]'""")
+    assert now.endswith(""""VALID", "VALID", "GONE"]'""")
+    assert in_order(leaves_of(Mock(last_step=None, fields={"json": [3, 9, 4]}))["*",]) == [*"394"]
 
 
 @pytest.mark.parametrize(("table", "accepts"), [("votes", True), ("polls", False), (None, False)])

@@ -340,7 +340,7 @@ def rename_once(db, name):
 @pytest.mark.parametrize(
     ("name", "expected"), [(lambda: "closed", set()), (short_id, {Harm.BOTH_SUCCEED})]
 )
-def test_a_double_click_is_one_call_unless_each_stores_a_value_of_its_own(name, expected):
+def test_a_call_and_its_copy_leave_right_tables_unless_each_stores_its_own_value(name, expected):
     program = partial(rename_once, name=name)
 
     assert harms(program, program, having_repeated(program)) == expected

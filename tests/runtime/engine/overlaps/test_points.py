@@ -3,6 +3,8 @@
 from dataclasses import replace
 from types import SimpleNamespace
 
+import pytest
+
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.changes import Aspect, Change, Place
 from planc_runtime.optional.overlaps.points import (
@@ -59,7 +61,7 @@ def test_the_commit_of_a_record_differs_from_that_of_a_cache():
 
     [point] = commits_of_records(list(points_of(write.trace)), write)
 
-    assert point.occurrence == 2
+    assert point.statement is write.trace[3]
 
 
 def test_a_point_does_not_match_the_same_statement_of_a_worker():
@@ -70,3 +72,28 @@ def test_a_point_does_not_match_the_same_statement_of_a_worker():
     is_wanted = point.matcher()
 
     assert [is_wanted(each) for each in (of_worker, of_worker, own)] == [False, False, True]
+
+
+@pytest.mark.parametrize(
+    ("wanted", "of_timer"),
+    [
+        ("SET zone", ["SET", "UPDATE beats", "COMMIT"]),
+        ("COMMIT", ["UPDATE beats", "COMMIT"]),
+        ("SELECT jars where id", ["SELECT jars where due"]),
+    ],
+)
+def test_a_point_does_not_count_the_statements_of_a_timer(wanted, of_timer):
+    def statements(connection, texts):
+        labels = [" ".join(e.split()[: 1 if e.startswith("SET") else 2]) for e in texts]
+        return [
+            SqlStatement("web", connection, label, text, 0.0, commits=text == "COMMIT")
+            for label, text in zip(labels, texts, strict=True)
+        ]
+
+    own = statements("1", ["SET", "SELECT jars where id", "SET zone", "UPDATE jars", "COMMIT"])
+    timer = statements("2", of_timer)
+    [point] = (each for each in points_of(own) if each.statement.sql == wanted)
+
+    held = next(filter(point.matcher(), [*timer, *own[:4], *timer, *own[4:]]))
+
+    assert held is point.statement

@@ -13,6 +13,7 @@ from planc.optional.init.binding.shapes import is_trivial
 from planc.optional.init.binding.steps import Fixed, MadeUp, Step
 from planc.optional.init.recorded_plan.call_printer import CallPrinter
 from planc.optional.init.recorded_plan.reach import reach_of
+from planc.optional.init.recorded_plan.read_effects import changed_tables, only_keeps_books
 from planc.optional.init.recorded_plan.replayed_recording import Purpose, ReplayedRecording, Request
 from planc.optional.init.starting.stack_facts import has_containers, long_running
 from planc.optional.init.starting.stack_names import StackNames
@@ -21,7 +22,7 @@ from planc.tools.format import NotFormatted, format_source
 from planc_formats.optional.compose.stack import Stack, plan_name
 from planc_runtime.clients.outcome import REPEATS
 from planc_vocabulary.faults import FAULTS
-from planc_vocabulary.overlaps import JOB, SKIPPED, UNTESTED
+from planc_vocabulary.overlaps import BOOKKEEPING, JOB, SKIPPED, UNTESTED
 
 _ALIKE = 3
 """How many writes of one kind get trials. The number of pairs grows with its square."""
@@ -106,6 +107,13 @@ class RecordedPlan:
             if request.purpose is Purpose.READ:
                 if request.refusal:
                     found[call] = _Exemption(UNTESTED, "this read did not replay")
+                elif tables := sorted(changed_tables(self._printed, request)):
+                    if only_keeps_books(self._printed, request):
+                        table = tables[0] if len(tables) == 1 else ""
+                        reason = "it only counts or logs its visits, so it is a read"
+                        found[call] = _Exemption(BOOKKEEPING, reason, table)
+                    else:
+                        tested.add(call)
             elif request.purpose is Purpose.LOGIN:
                 found[call] = _Exemption(SKIPPED, "it only opens or closes a session")
             elif request.purpose is Purpose.SESSION_WRITE:
@@ -231,13 +239,10 @@ class RecordedPlan:
                 refused.append(f"{title}: {request.refusal}")
             elif call in self._exemptions:
                 others.append(f"{title}: {self._exemptions[call].reason}")
-            elif request.purpose is Purpose.WRITE and request.effect:
-                tested.append(f"{title} changes {', '.join(tables)}")
-            elif request.purpose is Purpose.WRITE:
+            elif request.purpose is Purpose.WRITE and not request.effect:
                 others.append(f"{title}: it changed no table before its answer")
-            elif set(tables).difference(self.replayed.stores.session_tables):
-                rule = "a run tests it as a write unless it only counts views"
-                others.append(f"{title}: it changes {', '.join(tables)}, so {rule}")
+            elif request.purpose is Purpose.WRITE or changed_tables(self._printed, request):
+                tested.append(f"{title} changes {', '.join(tables)}")
         guesses = [
             f"{slot.name} in {request.step.label} "
             f"from {self.replayed.bound.steps[given.step].label}"

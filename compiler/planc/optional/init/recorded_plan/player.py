@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 from urllib.parse import urlsplit
@@ -63,6 +63,9 @@ class Player:
 
     def effect_since(self, moment: Moment) -> Effect:
         return self._stack.effect(moment.state, self._stack.save())
+
+    def bookkeeping_since(self, moment: Moment, shown: Collection[str] = ()) -> set[str]:
+        return self._stack.bookkeeping(moment.state, self._stack.save(), shown)
 
     def has_workers(self) -> bool:
         return self._stack.stores(sorted(self.cookies)).has_workers

@@ -8,6 +8,7 @@ from planc.optional.init.binding.credentials import LONG
 from planc.optional.init.binding.replay import Refusal
 from planc.optional.init.binding.steps import Given, Source, slots_of
 from planc.optional.init.recorded_plan.player import Moment, Player
+from planc.optional.init.recorded_plan.read_effects import observe_bookkeeping
 from planc.optional.init.recorded_plan.repairs import repair
 from planc.optional.init.recorded_plan.replayed_recording import ReplayedRecording, Request
 
@@ -55,6 +56,7 @@ class ReferenceReplay:
         """The job of an earlier write may have run during a read, which then does not repeat it."""
         player = self._player
         after = player.now()
+        read.bookkeeping = observe_bookkeeping(player, read, before)
         player.return_to(before)
         if player.send(read) is None:
             own = read.effect & player.effect_since(before)

@@ -41,6 +41,8 @@ class Request:
     page: Page | None = None
     """The response to its last accepted replay."""
     effect: Effect = frozenset()
+    bookkeeping: frozenset[str] | None = None
+    """The tables in which a read only counts or logs. It is None if a repetition was refused."""
     must_wait: bool = False
     """Whether it needs the late work of an earlier write."""
     slow_jobs: dict[str, int] = field(default_factory=dict)

@@ -235,11 +235,11 @@ def _may_write(request: Request) -> bool:
 
 
 def _without_idle_reads(replayed: ReplayedRecording) -> Iterator[Request]:
-    """Each trial sends all reads, so one that only repeats another would add nothing but time."""
+    """Each trial sends all reads, so one is repeated only if a write has come in between."""
     origins = (slot.origin for request in replayed.requests for slot in request.step.slots)
     givers = {origin.step for origin in origins if isinstance(origin, Given)}
     in_forms = {index for request in replayed.requests for index in request.own_pages}
-    seen = set()
+    seen: set[object] = set()
     for request in replayed.requests:
         step, cookies = request.step, request.page.cookies if request.page else {}
         kind = (
@@ -253,5 +253,7 @@ def _without_idle_reads(replayed: ReplayedRecording) -> Iterator[Request]:
         is_needed = request.purpose is not Purpose.READ or step.index in givers or request.effect
         if step.index in in_forms or (request.is_listed and (is_needed or kind not in seen)):
             yield request
-        if request.is_listed:
+        if request.purpose is not Purpose.READ:
+            seen.clear()
+        elif request.is_listed:
             seen.add(kind)

@@ -81,6 +81,11 @@ class RunningStack:
         touches = self._cluster.ask("compare_tables", before=before, after=after)
         return frozenset(Touch(*touch) for touch in touches)
 
+    def bookkeeping(self, before: int, after: int, shown: Collection[str]) -> set[str]:
+        """Return the tables that have only got times, counts or texts, which are not `shown`."""
+        ask = self._cluster.ask
+        return set(ask("find_bookkeeping", before=before, after=after, shown=sorted(shown)))
+
     def await_effect(self, before: int, effect: Effect) -> bool:
         """Return whether the changes since a state come to include an effect, as by a job."""
         return bool(self._cluster.ask("await_effect", before=before, touches=sorted(effect)))
