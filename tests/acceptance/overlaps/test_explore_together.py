@@ -121,6 +121,7 @@ def test_each_bug_is_one_finding(tmp_path, product):
     block = EVERYTHING
     expected = [
         'broken-remainder by api.create in "prices"',
+        "server-error by api.create",
         'duplicate by api.vote in "votes"',
         'lost-data by api.annotate in "notes"',
         'lost-update by api.annotate in "notes"',
