@@ -24,7 +24,7 @@ MAX_DIGITS = 1_000
 """A longer number is rounded to a float, so that no response or loop makes arithmetic slow."""
 _MAX_BITS = math.ceil(MAX_DIGITS * math.log2(10))
 _FLOAT_DIGITS = 15
-_LARGEST_WHOLE_FLOAT = 2**53
+_LARGEST_WHOLE_FLOAT = 2.0**53
 """Above it, Python would compare a float with an integer by other digits than it prints."""
 
 
@@ -123,8 +123,9 @@ def number_from(exact: Fraction) -> float:
 def parse_decimal(text: str) -> float:
     """Read a number as `float` does, but keep every digit. Raises ValueError."""
     nearest = float(text)
-    is_short = len(text) <= _FLOAT_DIGITS or repr(nearest) == text
-    if is_short and -_LARGEST_WHOLE_FLOAT < nearest < _LARGEST_WHOLE_FLOAT:
+    if abs(nearest) < _LARGEST_WHOLE_FLOAT and (
+        len(text) <= _FLOAT_DIGITS or repr(nearest) == text
+    ):
         return nearest
     if not nearest or not math.isfinite(nearest) or len(text) > MAX_DIGITS:
         return nearest
