@@ -239,11 +239,14 @@ class KeyReader:
                     asked, is_acknowledged = read, reply.outcome is Outcome.OK
                     reply = await connection.invoke(read.name, (PROBE_KEY,), Added.PROBE_READ)
                     reply = absences.interpreted(self.client, read.name, reply)
-                    if reply.outcome is Outcome.OK and canonical(reply.value) == canonical(value):
-                        return Probe(node=reply.node, lag=_lag(misses, value, now()))
+                    found = canonical(reply.value) if reply.outcome is Outcome.OK else None
                     is_answer = reply.outcome is Outcome.OK or reply.reply_class in KEY_MISSING
-                    if is_acknowledged and is_answer:
+                    if is_acknowledged and is_answer and found != canonical(value):
                         misses.append(_Miss(now(), value, reply.value))
+                    # A copy that always lags never shows the latest value, but only earlier ones.
+                    for written in (value, *(each.written for each in misses)):
+                        if found == canonical(written):
+                            return Probe(node=reply.node, lag=_lag(misses, written, now()))
                 is_repeat, node = bool(error) and reply.node == node, reply.node
                 ending = f"`{asked.name}` ended with {reply.error or 'a refusal'}"
                 error = "" if reply.succeeded else f"within {retry_for:g} s: {ending}"

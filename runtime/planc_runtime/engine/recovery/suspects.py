@@ -199,8 +199,8 @@ class LoadEnding:
         A former primary may refuse it, but not a node that served it beside all others.
         """
         before = self._before(whole.requests)
-        serving = {each.node for each in before if is_served(self.workload, each)}
-        if len(serving) < 2 or any(each.node and each.node not in serving for each in before):
+        serving = self._serving(before)
+        if len(serving) < 2 or self._has_followers(before):
             return
         peers = [each for each in self.nodes if each.name in serving]
         for node in peers:
@@ -214,6 +214,14 @@ class LoadEnding:
                     own.needs_success = self._needs_success(whole.operation, sent)
                     if not self.has_new_role(own):
                         yield own
+
+    def _serving(self, requests: Sequence[Operation]) -> set[str | None]:
+        return {each.node for each in requests if is_served(self.workload, each)}
+
+    def _has_followers(self, requests: Sequence[Operation]) -> bool:
+        """Return whether a node served some requests, and another refused all that it got."""
+        serving = self._serving(requests)
+        return bool(serving) and any(each.node and each.node not in serving for each in requests)
 
     def has_new_role(self, suspect: Suspect) -> bool:
         """Return whether a suspect's node has a role in which no node is known to have served."""
@@ -280,10 +288,11 @@ class LoadEnding:
         return any(o.reply_class is ReplyClass.OK and canonical(o.key) in absent for o in before)
 
     def _kept_to(self, whole: Suspect) -> Sequence[ClusterNode]:
-        """Another node is no help to clients that stay with a broken one, unless it has a role."""
+        """Another node is no help to clients that stay with a broken one, unless it may follow."""
         last = whole.requests[-whole.tolerance.requests :]
         has_stayed = len(last) == whole.tolerance.requests and last[0].invoked >= self.recent
-        if not has_stayed or any(each.service.roles for each in self.nodes):
+        has_roles = any(each.service.roles for each in self.nodes)
+        if not has_stayed or has_roles or self._has_followers(self._before(whole.requests)):
             return self.nodes
         return [node for node in self.nodes if any(map(node.received, last))] or self.nodes
 
