@@ -90,12 +90,13 @@ def test_one_cluster_gets_every_incident_and_the_matrix_shows_each():
         assert re.search(rf"over \w+ {{ at 500ms restart {node} ", text)
         assert re.search(rf"restart {node} for 4s at \w+ crash all of web ", text)
         assert f"lose unsynced writes of {node}" not in text, "stock servers come later"
+    assert "partition app2 | others for 5s" in text, "a replica may hold a lease in its database"
     assert "lose unsynced writes of all of web" in text
     assert text.count("call site.visit()") == len(trial.earlier) + 1
     assert exit_status(stats) == 0
-    assert re.search(r"(?m)^stalls +0.0 s +0.0 s +-$", summary)
+    assert re.search(r"(?m)^stalls +- +0.0 s +0.0 s$", summary)
     assert max(map(len, summary.splitlines())) <= 120
-    assert "| stalls | 0.0 s |" in markdown_report(stats, stats.coverage, [], "hunt")[:400]
+    assert "| stalls | - | 0.0 s |" in markdown_report(stats, stats.coverage, [], "hunt")[:500]
 
 
 def test_the_long_incidents_compile():

@@ -76,8 +76,9 @@ def test_replicas_get_further_partitions_only_if_they_talk(outcome, tried, monke
 
     def run(self, trial, *rest, usual=Executor.run):
         result = usual(self, trial, *rest)
-        is_first = place(trial) == "web has each node cut off"
-        return replace(result, rounds=(Round(outcome),)) if is_first else result
+        if place(rounds(trial)[0]) != "web has each node cut off":
+            return result
+        return replace(result, rounds=(Round(outcome), *result.rounds[1:]))
 
     monkeypatch.setattr(Executor, "run", run)
     _, trials, _ = hunt(lambda _: PASSED, 12)

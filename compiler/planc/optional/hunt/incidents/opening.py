@@ -159,7 +159,8 @@ class EpisodeBuilder:
             Victim.OWN: is_own,
             Victim.REPLICA: is_own and (has_dependency or has_equals),
             Victim.CALLED: victim.is_called,
-            Victim.PEERS: len(victim.nodes) > 1 and victim.may_listen,
+            Victim.PEERS: len(victim.nodes) > 1
+            and (victim.may_listen or bool(victim.dependencies)),
             Victim.REPLICATED: victim.has_leader and len(victim.nodes) > 1,
         }[self.incident.victim]
 
@@ -354,8 +355,9 @@ class EpisodeBuilder:
         if incident.damages_files and is_declared and not incident.is_variation:
             return False
         is_lone_server = len(victim.nodes) == 1 and victim.is_called
-        # Replicas on a database seldom talk to each other. Their first partition shows if they do.
+        # Replicas on a database seldom talk to each other, but each can lose a lease in it.
         may_be_strangers = self._has_dependency and not victim.has_leader
+        may_be_strangers &= not (incident is incidents.NODE_ALONE and victim.dependencies)
         return (
             (incident.victim is Victim.PEERS and may_be_strangers)
             or incident in incidents.LONG_INCIDENTS
