@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from planc_vocabulary.operation_verbs import READING_VERBS
+
 
 @dataclass(frozen=True)
 class Operation:
@@ -23,12 +25,22 @@ class DataKind:
     operations: tuple[Operation, ...]
     workload: tuple[str, ...]
     checks: tuple[str, ...]
+    """The statements that follow each load."""
     contract: str
     """What the checks assume about the operations."""
     table: str
-    """The columns of the table that the SQL statements use."""
+    """The columns of the table that the SQL statements use, if the plan creates one."""
     has_missing_keys: bool = True
     has_leader: bool = True
+    has_copies: bool = True
+    """Whether each node can have its own copy of what a read returns."""
+    first_call: str = "read()"
+    """Without a leader, the cluster has formed when this call succeeds."""
+    think: str = "40ms"
+
+    @property
+    def has_changes(self) -> bool:
+        return any(each.name not in READING_VERBS for each in self.operations)
 
 
 _RETURNS, _FAILS = "returns TODO", "fails when TODO"
@@ -134,10 +146,29 @@ TRANSACTION = Operation(
     "transaction of read, append",
     _RETURNS,
 )
+_ISSUE = Operation(
+    "issue",
+    ("v",),
+    'POST "/{TODO}" body "{v}" returns text',
+    '["RPUSH", "planc", v] returns reply',
+    'query "insert into planc (v) values ({v}) returning id" returns rows[0].id',
+    _RETURNS,
+)
+_SUBMIT = Operation(
+    "add", ("v",), _ADD.http, '["RPUSH", TODO, v]', 'query "insert into {TODO} values ({v})"'
+)
+_READ_RUNS = Operation(
+    "read",
+    (),
+    _READ_SET.http,
+    '["LRANGE", TODO, 0, -1] returns reply',
+    'query "select v from {TODO}" returns rows.v',
+    _RETURNS,
+)
 
 _KEYS = "keys 5 uniform"
-_DURABLE = "no acknowledged write is lost"
-_CONSISTENT = ("history is linearizable", _DURABLE)
+_DURABLE = "expect no acknowledged write is lost"
+_CONSISTENT = ("expect history is linearizable", _DURABLE)
 _TEXTS, _LISTS = "k text primary key, v text", "k text primary key, v bigint[]"
 
 READS_AND_WRITES = DataKind(
@@ -162,14 +193,14 @@ DATA_KINDS = {
     "queue": DataKind(
         (_ENQUEUE, _DEQUEUE),
         ("mix enqueue 60%, dequeue 40%", "keys 2 uniform"),
-        ("history is at-least-once",),
+        ("expect history is at-least-once",),
         "`dequeue` takes one message, or returns none. Expect `exactly-once` if you promise it.",
         "k text, v text primary key",
     ),
     "set": DataKind(
         (_ADD, _READ_SET),
         ("mix add 95%, read 5%",),
-        ("history is set-total", _DURABLE),
+        ("expect history is set-total", _DURABLE),
         "A read returns the list of all elements, in any order. It may lag until the faults end.",
         "v text primary key",
         has_missing_keys=False,
@@ -179,17 +210,70 @@ DATA_KINDS = {
         (_ACQUIRE, _RELEASE),
         # With fewer locks or more releases, the holders give up all of them during an outage.
         ("mix acquire 75%, release 25%", "keys 10 uniform"),
-        ("history is mutually-exclusive",),
+        ("expect history is mutually-exclusive",),
         "`acquire` fails while the lock is held. If locks expire, give it a parameter `ttl`.\n"
         "If they belong to a session, add its timeout, as in `lease for 10s per session`,\n"
         "and let the session expire instead of closing it.",
         _TEXTS,
         has_missing_keys=False,
     ),
+    "map": DataKind(
+        (_READ, _WRITE, _DELETE),
+        # With few keys, later writes would repair each change that a node has missed.
+        ("mix read 30%, write 45%, delete 25%", "keys 100 uniform"),
+        ("expect history is replicas-equal", _DURABLE),
+        "A read returns the string that was written. It may lag until the faults end.",
+        _TEXTS,
+        has_leader=False,
+        first_call='write("start", "1")',
+    ),
+    "ids": DataKind(
+        (_ISSUE,),
+        ("mix issue 100%",),
+        ("expect history is unique-ids",),
+        "`issue` returns a new id. `v` is a new string, in case the request needs a name.",
+        "id bigserial primary key, v text",
+        has_missing_keys=False,
+        has_leader=False,
+        first_call='issue("start")',
+    ),
+    "jobs": DataKind(
+        (_SUBMIT, _READ_RUNS),
+        ("mix add 90%, read 10%",),
+        (
+            # It ends when the last job has run, whereas the final reads wait only for 10 s.
+            "expect every acknowledged kv.add appears at least once in call kv.read() within 1min",
+            "expect history is exactly-once",
+        ),
+        "`add` submits the job `v`. A read returns a list with the `v` of each run, on any node.\n"
+        "Delete `exactly-once` if a job may run twice.",
+        "",
+        has_missing_keys=False,
+        has_leader=False,
+        has_copies=False,
+        think="1s",
+    ),
+    "cron": DataKind(
+        (_READ_RUNS,),
+        ("mix read 100%",),
+        (
+            "wait until call kv.read() within 30s",
+            "let runs = call kv.read()",
+            "invariant eventually within 1min call kv.read() has count(value) > count(runs)",
+            "invariant expect call kv.read() has sorted(value) == sorted(distinct(value))",
+        ),
+        "A read returns a list with the due time or the number of each run, on any node.\n"
+        "Let the job be due about once a second, so that each fault meets a run.",
+        "",
+        has_missing_keys=False,
+        has_leader=False,
+        has_copies=False,
+        think="1s",
+    ),
     "transactions": DataKind(
         (TRANSACTION,),
         ("mix txn 100%", "keys 10 uniform"),
-        ("history is strict-serializable", _DURABLE),
+        ("expect history is strict-serializable", _DURABLE),
         '`txn` gets [["append", k, 7], ["r", k, none]], and returns that with each list it read.',
         _LISTS,
         has_missing_keys=False,

@@ -19,6 +19,7 @@ from planc.vocabulary.data_kinds import DATA_KINDS
 pytestmark = pytest.mark.system
 
 PLAN = Path("plans/cluster.plan")
+NEED_WORKERS = ("jobs", "cron")
 SYNCS = "{param.syncs}"
 STORE = f"{sys.executable} {{project}}/plans/store.py"
 REDIS_TRANSACTION = (
@@ -120,7 +121,7 @@ def write_plan(kind, system):
     PLAN.write_text(f'{head}\nscenario "durable" {{{body}\nscenario "lossy" {{\n{lossy}{body}\n')
 
 
-@pytest.mark.parametrize("kind", ["default", *DATA_KINDS])
+@pytest.mark.parametrize("kind", ["default", *(e for e in DATA_KINDS if e not in NEED_WORKERS)])
 @pytest.mark.parametrize("client", SYSTEMS)
 @pytest.mark.sampled(1)
 def test_a_power_cut_tells_a_durable_store_from_a_lossy_one(kind, client, tmp_path, monkeypatch):

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from tests.benchmarks.replication.run import HERE
+from tests.commands.init.test_cluster_with_store import NODES
 from tests.support.launch import planc
 
 from planc.cli.main import main
@@ -24,6 +25,7 @@ RESOURCES = {
     "log": "list",
     "queue": "queue",
     "set": "list/all",
+    "map": "kv",
     "lock": "lock",
     "transactions": "txn",
 }
@@ -66,7 +68,7 @@ def verdict(*options):
 
 
 def test_every_kind_is_tested():
-    assert RESOURCES.keys() == {"default", *DATA_KINDS}
+    assert RESOURCES.keys() | NODES.keys() == {"default", *DATA_KINDS}
 
 
 @pytest.mark.process

@@ -84,7 +84,7 @@ def test_each_node_gets_the_configuration_with_its_ports(argument: str) -> None:
         ["--nodes", "3", "--command", "kv", "--port", "http=80", "--port", "raft=80"],
         ["--command", "kv", "--port", "http=80"],
         ["--nodes", "3", "--command", "kv {port.a +}"],
-        ["--nodes", "3", "--command", COMMAND, "--with", "redis"],
+        ["--nodes", "3", "--command", COMMAND, "--with", "rediss"],
     ],
 )
 def test_bad_options_write_nothing(options: list[str], capsys: pytest.CaptureFixture[str]) -> None:

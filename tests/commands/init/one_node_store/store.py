@@ -31,6 +31,8 @@ def apply(state, operation, *arguments):
             state[key] = [*state.get(key, []), element]
         case "add", [element]:
             return apply(state, "append", "set", element)
+        case "issue", [_]:
+            value = state["ids"] = state.get("ids", 0) + 1
         case "dequeue", [key]:
             value = state[key].pop(0) if state.get(key) else None
         case "acquire", [lock, owner] if lock not in state:

@@ -203,26 +203,30 @@ def _init_cluster(folder: Path, given: Namespace) -> int:
     from planc.optional.cli.init.command_route import options_of
     from planc.optional.cli.init.secret_notices import keep_variables
     from planc.optional.init.cluster.cluster_plan import cluster_plan
+    from planc.optional.init.printable_text import printable
     from planc.optional.init.project_files import project_settings
     from planc.optional.init.service.library_secrets import secrets_of, without_secrets
+    from planc.optional.init.service.wiring import Wiring, wire
     from planc.optional.init.system_project import BACKEND
 
-    if len(given.commands) != 1 or given.databases or given.har or given.record is not None:
+    if len(given.commands) != 1 or given.har or given.record is not None:
         raise UsageError(
-            "--nodes needs exactly one --command, and excludes --with, --record and --har",
+            "--nodes needs exactly one --command, and excludes --record and --har",
             "write it as in --command 'bin/kv --listen {node.ip}:{port.http}' --nodes 3",
         )
     root = Path(os.path.abspath(folder))
     options = options_of(given)
     data = DATA_KINDS.get(given.data, READS_AND_WRITES)
-    plan = cluster_plan(root, options, given.nodes, data, given.client, given.port)
+    wiring = wire(root, options.databases) if options.databases else Wiring()
+    plan = cluster_plan(root, options, wiring, given.nodes, data, given.client, given.port)
     plan, secrets = without_secrets(plan, secrets_of(options))
     config, texts = project_settings(root, BACKEND)
     path = f"{config.plans}/cluster.plan"
     files = {name: text.encode() for name, text in {**texts, path: plan}.items()}
     write_all(folder, files, "edit it, or rename it to get a new one")
     keep_variables(root, secrets, {})
-    print("note: nothing was started")
+    for note in (*wiring.notes, "nothing was started"):
+        print(f"note: {printable(note)}")
     print(f"before the first run: replace each TODO in {folder / path}")
     run = "planc run" if config.backend == BACKEND else f"planc run {path} --on {BACKEND}"
     steps = {

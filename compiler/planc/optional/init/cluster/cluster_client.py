@@ -60,7 +60,7 @@ class ClusterClient:
             yield "# Add `route leader` if only the leader promises fresh reads."
         if self.program is not None:
             yield "# docs/how-to/write-a-client.md has the program's protocol, and examples."
-        if self._has_table:
+        if self._is_sql:
             yield "# The statements are in the dialect of PostgreSQL."
         yield from self._client("kv", self._operations())
         if self._has_status_client and self.data.has_leader:
@@ -72,14 +72,18 @@ class ClusterClient:
         return self.protocol is not Protocol.HTTP or bool(self.program and self.port != "http")
 
     @property
-    def _has_table(self) -> bool:
+    def _is_sql(self) -> bool:
         return self.protocol is Protocol.SQL and self.program is None
 
+    @property
+    def _has_table(self) -> bool:
+        return self._is_sql and bool(self.data.table)
+
     def _client(self, name: str, lines: Iterable[str]) -> Iterator[str]:
-        over = 'sql "psycopg"' if self._has_table else self.protocol
+        over = 'sql "psycopg"' if self._is_sql else self.protocol
         over = over if self.program is None else f"exec {self.program}"
         yield f"client {name} over {over} on port {self.port} {{"
-        if self._has_table:
+        if self._is_sql:
             yield "connect host node.ip, port node.port, user TODO"
         yield from (*lines, "timeout 1s", "}")
 
@@ -96,7 +100,8 @@ class ClusterClient:
             is_numeric = self._has_table and each is APPEND
             parameters = "k, number v" if is_numeric else ", ".join(each.parameters)
             yield f"{each.name}({parameters}) {self._request(each)}"
-        yield from self._local_read()
+        if self.data.has_copies:
+            yield from self._local_read()
         if self.data.has_missing_keys and self.protocol is Protocol.HTTP and not self.program:
             yield from ("# The error for a missing key, such as: code == 404", "absent when TODO")
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from pathlib import Path
 from string import Template
 
@@ -16,12 +17,18 @@ from planc.errors import UsageError
 from planc.optional.init.cluster.cluster_client import ClusterClient
 from planc.optional.init.cluster.cluster_ports import ClusterPorts
 from planc.optional.init.cluster.cluster_scenarios import scenario_lines
-from planc.optional.init.service.library_printer import SHELL_SYNTAX
+from planc.optional.init.service.library_printer import (
+    RESTART,
+    SANDBOX,
+    SHELL_SYNTAX,
+    database_lines,
+)
 from planc.optional.init.service.shell_lines import PROGRAM_FILE
 from planc.optional.init.service.start_options import StartOptions
+from planc.optional.init.service.wiring import Wiring
 from planc.source.load import from_text
 from planc.syntax import parse
-from planc.syntax.printer import printed
+from planc.syntax.printer import literal, printed
 from planc.syntax.printer.generated_nodes import text, verbatim
 from planc.tools.format import format_source
 from planc.vocabulary.data_kinds import READS_AND_WRITES, DataKind
@@ -40,6 +47,7 @@ _PLAN = Template("""\
 plan "The cluster stays consistent"
 
 use "planc/incidents"
+$stores
 
 service server {
   $launch
@@ -51,13 +59,12 @@ $role
   # args once "--bootstrap" when node.index == 1
   # args once "--join {first.ip}:{port.$port}" when node.index > 1
   # start one by one
-
-  # To promise that damage to one node's files is neither served nor spread:
-  # tolerates delays, restart, crash, lose unsynced, flip bits, truncate, delete with $count down
+$damage
 }
 
 cluster store {
   nodes $count of server
+  $depends
 }
 
 $clients
@@ -65,7 +72,7 @@ $clients
 workload traffic on store {
   client kv
   clients $processes
-  think 40ms
+  think $think
   $workload
 }
 $scenarios
@@ -74,11 +81,16 @@ _ROLE = """\
   # Where a node reports its own state, and a condition such as: status.state == "Leader"
   {status}
   role leader when TODO"""
+_DAMAGE = """
+  # To promise that damage to one node's files is neither served nor spread:
+  # tolerates delays, restart, crash, lose unsynced, flip bits, truncate, delete with {} down"""
+_MIGRATION = "migration"
 
 
 def cluster_plan(
     root: Path,
     options: StartOptions,
+    wiring: Wiring,
     count: int,
     data: DataKind = READS_AND_WRITES,
     client_program: str | None = None,
@@ -95,16 +107,29 @@ def cluster_plan(
     ports = ClusterPorts.of(_PORT.findall(" ".join(values)), fixed_ports)
     program = _command(_from_root(root, client_program)) if client_program else None
     client = ClusterClient.for_ports(list(ports.numbers), data, program)
+    stores = [each.service for each in wiring.databases]
+    # Without a store, a node runs in its data directory, so it may keep files without naming it.
+    keeps_files = not stores or "{node.data}" in " ".join(values)
+    migrations = [each for each in options.setups if stores and "{node." not in each]
+    needed = [*stores, *[f"{_MIGRATION} completed"] * bool(migrations)]
+    own = replace(options, setups=[each for each in options.setups if each not in migrations])
+    files = [] if stores else _named_files(root, options.commands[0])
     plan = _PLAN.substitute(
-        launch="\n".join(_launch(root, options)),
-        ports="\n".join(ports.lines(client.port, _named_files(root, options.commands[0]))),
+        stores="\n".join(
+            (*database_lines(wiring.databases), *_migration(root, migrations, options, wiring))
+        ),
+        launch="\n".join(_launch(root, own, wiring)),
+        ports="\n".join(ports.lines(client.port, files)),
+        damage=_DAMAGE.format(count) if keeps_files else "",
+        depends=f"depends on {', '.join(needed)}" if needed else "",
+        think=data.think,
         port=client.port,
         count=count,
         role=_ROLE.format(status=client.status) if data.has_leader else "",
         clients="\n".join(client.blocks()),
         processes=2 * count,
         workload="\n".join(data.workload),
-        scenarios="\n".join(scenario_lines(client)),
+        scenarios="\n".join(scenario_lines(client, stores, keeps_files=keeps_files)),
     )
     if problems := parse(from_text(plan))[1]:
         raise UsageError(
@@ -114,11 +139,34 @@ def cluster_plan(
     return format_source(plan)
 
 
-def _launch(root: Path, options: StartOptions) -> Iterator[str]:
+def _launch(root: Path, options: StartOptions, wiring: Wiring) -> Iterator[str]:
+    # A node that has lost its lease often exits, and relies on its supervisor.
+    yield from (SANDBOX, RESTART) if wiring.databases else ()
     yield from (f"build command {_command(each)}" for each in options.builds)
     yield from (f"setup {_command(_from_root(root, each))}" for each in options.setups)
     yield f"command {_command(_from_root(root, options.commands[0]), takes_args=True)}"
-    yield from (f"env {name} = {_text(value)}" for name, value in options.variables.items())
+    yield from _variables(options, wiring)
+
+
+def _variables(options: StartOptions, wiring: Wiring) -> Iterator[str]:
+    yield from (f"env from {literal(each)}" for each in wiring.env_files)
+    variables = {name: literal(value) for name, value in wiring.variables.items()}
+    variables |= {name: _text(value) for name, value in options.variables.items()}
+    yield from (f"env {name} = {value}" for name, value in variables.items())
+
+
+def _migration(
+    root: Path, commands: Sequence[str], options: StartOptions, wiring: Wiring
+) -> Iterator[str]:
+    """Yield a job that prepares the stores. As a `setup`, it would run on all nodes at once."""
+    if not commands:
+        return
+    command = _command(" && ".join(_from_root(root, each) for each in commands))
+    shared = {name: value for name, value in options.variables.items() if not _VALUE.search(value)}
+    yield from ("", f"service {_MIGRATION}_process {{", SANDBOX, "job", f"command {command}")
+    yield from (*_variables(replace(options, variables=shared), wiring), "}")
+    yield from ("", f"cluster {_MIGRATION} {{", f"nodes 1 of {_MIGRATION}_process as {_MIGRATION}")
+    yield from (f"depends on {', '.join(each.service for each in wiring.databases)}", "}")
 
 
 def _from_root(root: Path, line: str) -> str:

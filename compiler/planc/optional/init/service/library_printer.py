@@ -14,6 +14,8 @@ from planc.syntax.printer import literal
 from planc.tools.format import format_source
 
 SHELL_SYNTAX = re.compile(r"[$`|&;<>()*?~#\n\\]|^\s*(\w+=|(cd|exec|export|\.)\s)")
+SANDBOX = "sandbox  # It runs in the project's root."
+RESTART = "restart always  # Delete this if nothing restarts it in production."
 
 
 @dataclass(frozen=True)
@@ -32,8 +34,7 @@ class StartLibrary:
     def text(self) -> str:
         databases = self.wiring.databases
         lines = ['library "How the service starts"', ""]
-        lines += (f"use {literal(each.library)} as {each.service}_library" for each in databases)
-        lines += (line for each in databases for line in _database(each))
+        lines += database_lines(databases)
         for name, command in zip(self.names, self.options.commands, strict=True):
             needed = [each.service for each in databases]
             if name != self.names[0]:
@@ -45,7 +46,7 @@ class StartLibrary:
 
     def _service(self, name: str, command: str) -> Iterator[str]:
         options = self.options
-        yield "sandbox  # It runs in the project's root."
+        yield SANDBOX
         if name == self.names[0]:
             yield from (f"build command {_program(each)}" for each in options.builds)
             yield from (f"setup once {_program(each)}" for each in options.setups)
@@ -55,7 +56,13 @@ class StartLibrary:
         yield from (f"env {key} = {literal(value)}" for key, value in variables.items())
         if self.ports is not None:
             yield from _listening(self.ports.get(name, ()))
-            yield "restart always  # Delete this if nothing restarts it in production."
+            yield RESTART
+
+
+def database_lines(databases: Sequence[Database]) -> Iterator[str]:
+    """Yield the `use` lines of some bundled servers, and then their clusters."""
+    yield from (f"use {literal(each.library)} as {each.service}_library" for each in databases)
+    yield from (line for each in databases for line in _database(each))
 
 
 def _database(database: Database) -> Iterator[str]:
