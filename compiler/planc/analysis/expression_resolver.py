@@ -7,7 +7,6 @@ import re
 from planc import model as m
 from planc.analysis import (
     constant_folding,
-    known_values,
     member_access_resolver,
     operator_type_rules,
 )

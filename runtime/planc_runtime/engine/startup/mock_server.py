@@ -33,6 +33,7 @@ from planc_runtime.engine.startup.mock_forwarding import Forwarder, NotForwarded
 from planc_runtime.engine.startup.mock_listener import MockListener
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.errors import CannotRun
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.target_resolver import drawn
 from planc_runtime.interfaces.backend import FaultHandle
@@ -240,7 +241,7 @@ class MockServer:
             self._remark(f"could not forward a request, and closed its connection: {error}")
             writer.transport.abort()
             return False
-        except (Missing, InvalidResponse) as error:
+        except (Missing, InvalidResponse, CannotRun) as error:
             request_line = f"{request['method']} {request['path']}"
             message = f"the mock {self.name} cannot answer {request_line}: {error}"
             self._recorder.note(message)
