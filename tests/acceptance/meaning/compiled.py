@@ -58,7 +58,8 @@ class Project:
         for file, text in zip(files, plans, strict=True):
             file.write_text(text)
         compiled = pipeline.compile(files, root=self.root, cache=False)
-        pipeline.write(compiled)
+        if executes:
+            pipeline.write(compiled)
         diagnostics = list(compiled.diagnostics)
         for file, text in zip(files, plans, strict=True):
             observed = Observed()
