@@ -204,7 +204,7 @@ async def test_of_five_nodes_fail_at_once(s: planc.Scenario, lost: planc.Expr) -
 
     # > crash any lost of store
     # facts: fault=crash
-    await s.do(planc.crash(planc.any_of(lost, store)))
+    await s.do(planc.crash(planc.any_of(lost, store, share=False)))
 
     # > run traffic for 3s
     # facts: workload=traffic

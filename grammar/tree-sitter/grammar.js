@@ -31,8 +31,8 @@ module.exports = grammar({
     [$._signed, $._index_postfix, $.slice],
     [$.expect_reached, $.soft_name],
     [$.operation, $._key],
-    [$._target, $._function_call_postfix],
-    [$._target, $._index_postfix, $.slice],
+    [$._population, $._function_call_postfix],
+    [$._population, $._index_postfix, $.slice],
     [$.range_of, $._binary_sum],
     [$.spread, $._binary_sum],
     [$.forwarding, $.status_word],
@@ -1460,30 +1460,36 @@ module.exports = grammar({
 
     targets: $ => list($._target),
 
-    _target: $ => choice(
-      $._postfix,
-      $._target_set,
-    ),
+    _target: $ => $._sum,
 
     _target_set: $ => choice(
-      $.any_of,
+      alias($._any_of_target_set, $.any_of),
       $.each_of,
       $.all_of,
       $.zone_of,
     ),
 
-    any_of: $ => seq('any', optional($._count), 'of', $._target),
+    _any_of_target_set: $ => seq('any', optional($._count), 'of', $._population),
 
-    each_of: $ => seq('each', 'of', $._target),
+    each_of: $ => seq('each', 'of', $._population),
 
-    all_of: $ => seq('all', 'of', $._target),
+    all_of: $ => seq('all', 'of', $._population),
 
-    zone_of: $ => seq('zone', $.name, 'of', $._target),
+    zone_of: $ => seq('zone', $.name, 'of', $._population),
+
+    _population: $ => choice(
+      $._postfix,
+      $._target_set,
+    ),
 
     _count: $ => choice(
       $.number,
+      $.quantity,
       $.name,
+      alias($._attribute_count, $.attribute),
     ),
+
+    _attribute_count: $ => seq($._count, '.', $.name),
 
     _expr: $ => choice(
       $.conditional,

@@ -32,6 +32,7 @@ def node_aliases(body: SettingsBlock, cluster: m.Cluster, scope: Scope) -> tuple
         services = [each for each in map(names.model, keys) if isinstance(each, m.Service)]
         roles = [role for each in services for role in each.role_names()]
         known = [*cluster.node_names, *roles]
+        target = n.Name(target.span, cluster.node_called(target.id) or target.id)
         if target.id not in known and cluster.counted and all(map(names.is_complete, keys)):
             body.problems.report(
                 "bad-alias",

@@ -8,6 +8,7 @@ from planc.analysis.comparison_type_checks import report_nothing
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.name_hints import write_instead
 from planc.analysis.name_resolution import report_operation
+from planc.analysis.node_types import NODE_TYPES, aggregated, is_per_node, observed_type
 from planc.analysis.operator_type_rules import check_pattern, is_default
 from planc.analysis.port_checks import check_published_port
 from planc.analysis.resolver_base import ResolverBase
@@ -19,7 +20,6 @@ from planc.diagnostics import Severity
 from planc.model.expressions import ITEM_FUNCTIONS
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc.syntax.traversal import written_name
 from planc.vocabulary import FUNCTIONS
 from planc.vocabulary.functions import COOKIE, SCHEMA_FILE, FunctionDefinition
 
@@ -29,6 +29,7 @@ _REQUIRED_ROLES = {
     "followers": ("follower", "leader"),
 }
 _FUNCTIONS_ALLOWING_BY = ("leaders", "followers", "leader")
+_KEEPING_NODES = ("first", "last", "sorted", "distinct")
 _FUNCTIONS_WITH_PORT = ("endpoint", "url")
 _FUNCTIONS_WITH_OPTIONAL_END = (*_FUNCTIONS_WITH_PORT, "today")
 _OTHER_NAMES = {"length": "count", "size": "count", "unique": "distinct", "uuid": "unique_number"}
@@ -56,11 +57,6 @@ class FunctionResolver:
             self.unknown(node, scope)
             return self.resolver.placeholder(node.span)
         if not self.arity(node, word):
-            return self.resolver.placeholder(node.span)
-        mock = written_name(node.arguments[0]) if name == "url" else ""
-        if mock and not scope.find(mock) and scope.file.exactly(mock, "mock"):
-            hint, message = write_instead(node.span, f"{mock}.url"), "a mock's URL is a field"
-            self.problems.report("wrong-type", node.span, message, help=hint.help, fix=hint.fix)
             return self.resolver.placeholder(node.span)
         if name == SCHEMA_FILE:
             return schema_file(self.resolver, node)
@@ -163,11 +159,16 @@ class FunctionResolver:
             want = word.parameters[min(position, len(word.parameters) - 1)]
             if word.name in _FUNCTIONS_WITH_PORT and position == 1:
                 resolved.append(self.port(argument, resolved[0], scope))
-            else:
-                what = f"the argument of `{word.name}`"
-                resolved.append(self.resolver.typed(argument, scope, want, what))
-                if resolved[-1].type == "nothing":
-                    report_nothing(self.resolver, argument, scope)
+                continue
+            found = self.resolver.analyse(argument, scope)
+            found = aggregated(word.name, found) if len(node.arguments) == 1 else found
+            has_address = word.name in _FUNCTIONS_WITH_PORT and found.type == "mock"
+            if not fits(found.type, want) and not has_address:
+                self.resolver.mismatch(argument, found.type, want, f"the argument of `{word.name}`")
+                found = self.resolver.placeholder(argument.span)
+            elif found.type == "nothing":
+                report_nothing(self.resolver, argument, scope)
+            resolved.append(found)
         return tuple(resolved)
 
     def port(self, node: n.Expr, target: m.Expression, scope: Scope) -> m.Expression:
@@ -239,8 +240,10 @@ class FunctionResolver:
         if word.name in ("min", "max") and len(arguments) > 1:
             kinds = {argument.type for argument in arguments}
             return kinds.pop() if len(kinds) == 1 else "any"
-        if word.name in ("first", "last") and arguments[0].type in ("nodes", "cluster"):
+        if word.name in _KEEPING_NODES and arguments[0].type in NODE_TYPES:
             return "nodes"
+        if is_per_node(word.name):
+            return observed_type(self.resolver.names, arguments[0], word.returns)
         return word.returns
 
     # --- node selectors ---------------------------------------------------------------------------
@@ -251,13 +254,7 @@ class FunctionResolver:
         match node:
             case n.AnyOf(count=count, of=of):
                 one = m.Constant(span=span, type="number", value=1)
-                sample_size = (
-                    self.resolver.amount(
-                        count, scope, "number", "the number of nodes", positive=True
-                    )
-                    if count
-                    else one
-                )
+                sample_size = self.sample_size(count, scope) if count else one
                 return self.some(span, sample_size, self.nodes(of, scope))
             case n.EachOf(of=of):
                 return self.selector(span, "each", self.nodes(of, scope))
@@ -268,6 +265,21 @@ class FunctionResolver:
             case n.Others():
                 return self.others(span, scope)
         raise TypeError(f"not an expression: {type(node).__name__}")
+
+    def sample_size(self, node: n.Expr, scope: Scope) -> m.Expression:
+        """Resolve the N of `any N of`, which is a whole number or a percentage."""
+        found, what = self.resolver.analyse(node, scope), "the number of nodes"
+        value = constant_folding.number_of(found)
+        if found.type not in ("number", "percent", "any") or isinstance(found, m.Interval):
+            self.resolver.mismatch(node, found.type, "number", what)
+        elif value is not None and value <= 0:
+            self.problems.report("not-positive", node.span, f"{what} must be greater than zero")
+        elif value is not None and found.type == "percent" and value > 1:
+            self.problems.report("percent-out-of-range", node.span, f"{what} must be at most 100%")
+        elif value is not None and found.type == "number" and value % 1:
+            message, help = f"{what} must be a whole number", "write a share as in `any 30% of`"
+            self.problems.report("not-whole", node.span, message, help=help)
+        return found
 
     def others(self, span: Span, scope: Scope) -> m.Expression:
         """Resolve `others`: a keyword in a fault with several sides, elsewhere possibly a name."""
@@ -301,6 +313,8 @@ class FunctionResolver:
                 f"{describe_type(resolved.type)} is not a node or a set of nodes",
                 help="to run a workload, write `run WORKLOAD for 30s`"
                 if resolved.type == "workload"
+                else "`node(NAME)` is the node that has a name"
+                if resolved.type == "text"
                 else "select nodes, for example n1, any 2 of store, or leader(store)",
             )
             return self.resolver.placeholder(node.span)

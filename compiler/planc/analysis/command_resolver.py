@@ -11,7 +11,6 @@ from planc import model as m
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.scope import Scope
 from planc.analysis.type_compatibility import describe_type, fits
-from planc.diagnostics import Severity
 from planc.syntax import nodes as n
 
 _VALUE, _LIST = "\U000f0000", "\U000f0001"
@@ -44,15 +43,6 @@ def _each_of(
     resolver: ExpressionResolver, text: n.Text, position: int, node: n.EachOf, scope: Scope
 ) -> m.Expression:
     items = resolver.analyse(node.of, scope)
-    if items.type in ("nodes", "cluster"):
-        resolver.problems.report(
-            "list-in-command",
-            node.span,
-            "nodes are no list of arguments, so their names become one argument",
-            help="name a field, as in `{each of nodes(store).ip}`",
-            severity=Severity.WARNING,
-        )
-        return resolver.analyse(node, scope)
     if not fits(items.type, "list"):
         resolver.problems.report(
             "list-in-command",

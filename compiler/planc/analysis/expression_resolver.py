@@ -13,6 +13,7 @@ from planc.analysis import (
 from planc.analysis.builtin_function_resolver import FunctionResolver
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.hidden_field_checks import check_hidden_field
+from planc.analysis.node_types import NODE_TYPES, list_type
 from planc.analysis.python_module_checks import PythonModules
 from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scope import Local, Scope
@@ -75,7 +76,7 @@ class ExpressionResolver(ResolverBase):
                 return self.functions.call(node, scope)
             case n.ListLiteral(items=items):
                 resolved = tuple(self.analyse(item, scope) for item in items)
-                return m.ListOf(span=span, type="list", items=resolved)
+                return m.ListOf(span=span, type=list_type(resolved), items=resolved)
             case n.Record(fields=fields):
                 return self.record(span, fields, scope)
             case n.Range(low=low, high=high):
@@ -143,7 +144,7 @@ class ExpressionResolver(ResolverBase):
                 "wrong-type",
                 node.span,
                 f"a {found.type} cannot be interpolated into a string",
-                help="interpolate a node's name, ip or url instead"
+                help="interpolate its `host`, `port` or `url` instead"
                 if found.type == "cluster"
                 else "",
             )
@@ -190,7 +191,7 @@ class ExpressionResolver(ResolverBase):
 
     def element(self, span: Span, value: n.Expr, index: n.Expr, scope: Scope) -> m.Expression:
         owner, resolved_index = self.analyse(value, scope), self.analyse(index, scope)
-        if owner.type not in ("any", "list", "record", "text", "nodes"):
+        if owner.type not in ("any", "list", "record", "text", *NODE_TYPES):
             self.problems.report(
                 "not-indexable", value.span, f"{describe_type(owner.type)} cannot be indexed"
             )
@@ -200,7 +201,8 @@ class ExpressionResolver(ResolverBase):
                 index.span,
                 f"an index must be a number or a string, not {describe_type(resolved_index.type)}",
             )
-        return m.Element(span=span, type="any", value=owner, index=resolved_index)
+        kind = "nodes" if owner.type in NODE_TYPES and resolved_index.type == "number" else "any"
+        return m.Element(span=span, type=kind, value=owner, index=resolved_index)
 
     def record(
         self, span: Span, fields: tuple[tuple[str | n.Text, n.Expr], ...], scope: Scope

@@ -61,6 +61,8 @@ def _type_constraints(item: object) -> Iterator[tuple[m.Expression, str]]:
 def _typed_operands(expression: m.Expression) -> tuple[m.Expression, ...]:
     """Return the subexpressions that determine the type: `target` in `any 1 of target`."""
     match expression:
+        case m.Apply(function="node"):
+            return ()
         case m.Apply(arguments=(*_, last)) if expression.type == "nodes":
             return _typed_operands(last)
         case m.Interval(low=low, high=high):

@@ -244,7 +244,7 @@ class FaultResolver:
     ) -> m.Expression | None:
         if node.every is None:
             return None
-        first = targets[0] if targets else None
+        first = self.resolver.names.value_of(targets[0]) if targets else None
         if not (isinstance(first, m.Apply) and first.function == "each"):
             self.problems.report(
                 "every-without-each",
@@ -279,7 +279,9 @@ class FaultResolver:
             )
         seen: dict[tuple[str, str], m.NodeReference] = {}
         for target in targets:
-            for reference in _node_references(target):
+            named = self.resolver.names.members(target)
+            own = {(e.cluster.key, e.name): e for e in named if isinstance(e, m.NodeReference)}
+            for reference in own.values():
                 context = (reference.cluster.key, reference.name)
                 if context in seen:
                     self.problems.report(
@@ -466,12 +468,3 @@ def _may_have_sides(declaration: n.Node) -> bool:
 
 def _is_others(target: m.Expression) -> bool:
     return isinstance(target, m.Apply) and target.function == "others"
-
-
-def _node_references(target: m.Expression) -> list[m.NodeReference]:
-    match target:
-        case m.NodeReference():
-            return [target]
-        case m.Apply(function="group", arguments=arguments):
-            return [each for each in arguments if isinstance(each, m.NodeReference)]
-    return []

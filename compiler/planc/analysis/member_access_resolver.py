@@ -9,25 +9,28 @@ from planc.analysis.builtin_function_resolver import check_status
 from planc.analysis.mock_request_fields import check_request_field
 from planc.analysis.name_hints import write_instead
 from planc.analysis.name_resolution import is_another_node, name_span, resolve_qualified
+from planc.analysis.node_types import NODE_TYPES, is_per_node, observed_type
 from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scope import Scope
 from planc.analysis.type_compatibility import describe_type
 from planc.syntax import nodes as n
 from planc.syntax.traversal import written_name
+from planc.vocabulary import FUNCTIONS
 from planc_vocabulary.phrases import available_names
+from planc_vocabulary.port_selection import ADDRESS_FIELDS
 from planc_vocabulary.scenario_facts import VALUE_FIELD
 from planc_vocabulary.spellings import PREFERRED, Place
 
+FETCHED_FIELDS = ("ready", "memory", "open_files", "connections", "children")
+"""The facts for which planc asks the node. Each is read by the function of its name."""
 NODE_FIELDS = (
-    "name", "ip", "ip6", "zone", "index", "cluster", "running", "role", "status", "data", "log",
-    "spare", "restarts", "version", "exit", "killed",
+    "name", *ADDRESS_FIELDS, "ip", "ip6", "zone", "index", "cluster", "running", "role", "status",
+    "data", "log", "spare", "restarts", "version", "exit", "killed", *FETCHED_FIELDS,
 )  # fmt: skip
 HTTP_STATUS = frozenset(chain(*PREFERRED[Place.RESPONSE_FIELD].items()))
 """The names of the status of an HTTP response."""
-MOCK_FIELDS = ("url", "requests")
+MOCK_FIELDS = (*ADDRESS_FIELDS, "requests")
 _FORMS_FOR_FIELDS = {
-    ("node", "ready"): "ready({})",
-    ("node", "url"): "url({})",
     ("node", "metrics"): 'metric({}, "NAME")',
     ("mock", "calls"): "count({}.requests)",
     ("mock", "count"): "count({}.requests)",
@@ -74,7 +77,7 @@ def attribute(resolver: ResolverBase, node: n.Attribute, scope: Scope) -> m.Expr
             return resolver.placeholder(node.span)
     if isinstance(owner, n.Attribute) and owner.name == "metrics":
         inner = resolver.analyse(owner.value, scope)
-        if inner.type in ("nodes", "cluster"):
+        if inner.type in NODE_TYPES:
             _report_metrics(resolver, node, owner)
             return resolver.placeholder(node.span)
         return _resolve_field(resolver, node, _resolve_field(resolver, owner, inner))
@@ -91,14 +94,10 @@ def _report_metrics(resolver: ResolverBase, node: n.Attribute, metrics: n.Attrib
 
 def _resolve_field(resolver: ResolverBase, node: n.Attribute, owner: m.Expression) -> m.Expression:
     span, name = node.span, node.name
-    if owner.type == "cluster" and isinstance(owner, m.Reference):
-        return _resolve_cluster_member(resolver, node, owner)
+    if owner.type in NODE_TYPES:
+        return _resolve_node_member(resolver, node, owner)
     check_request_field(resolver.problems, node, owner)
-    if owner.type == "nodes":
-        _check_field_exists(resolver, node, "node", NODE_FIELDS)
-        if name == "status" and (services := resolver.names.services(owner)):
-            check_status(resolver.problems, span, services)
-    elif owner.type == "mock":
+    if owner.type == "mock":
         _check_field_exists(resolver, node, "mock", MOCK_FIELDS)
     elif owner.type not in WITH_FIELDS and not (owner.type == "nothing" and name in RESULT_FIELDS):
         resolver.problems.report(
@@ -110,30 +109,42 @@ def _resolve_field(resolver: ResolverBase, node: n.Attribute, owner: m.Expressio
     return m.Member(span=span, type="any", value=owner, field=name)
 
 
-def _resolve_cluster_member(
-    resolver: ResolverBase, node: n.Attribute, owner: m.Reference
+def _resolve_node_member(
+    resolver: ResolverBase, node: n.Attribute, owner: m.Expression
 ) -> m.Expression:
-    cluster = resolver.names.model(owner.key)
-    if not isinstance(cluster, m.Cluster):
-        return resolver.placeholder(node.span)
-    if node.name in cluster.node_names or (
-        not cluster.counted and resolver.names.may_be_node(node.name)
-    ):
-        return m.NodeReference(span=node.span, type="nodes", cluster=owner, name=node.name)
-    if node.name in ("url", "endpoint"):
-        return m.Apply(span=node.span, type="text", function=node.name, arguments=(owner,))
-    if node.name not in NODE_FIELDS:
-        misspelt = [each for each in cluster.node_names if not is_another_node(node.name, each)]
-        listed = available_names(cluster.node_names)
-        resolver.problems.unknown(
-            "unknown-node",
-            name_span(node),
-            f"the cluster `{cluster.name}` has no node `{node.name}`",
-            node.name,
-            (*misspelt, *NODE_FIELDS) if len(cluster.node_names) > 8 else misspelt,
-            help=f"its nodes are {listed}{', ...' * (len(cluster.node_names) > 8)}",
-        )
-    return m.Member(span=node.span, type="any", value=owner, field=node.name)
+    """Resolve a node of a cluster, or a field of one node or of each."""
+    names, span, name = resolver.names, node.span, node.name
+    cluster = names.cluster(owner)
+    if cluster and (cluster.node_called(name) or (not cluster.counted and names.may_be_node(name))):
+        if isinstance(owner, m.Reference) and owner.means == "cluster":
+            called = cluster.node_called(name) or name
+            return m.NodeReference(span=span, type="nodes", cluster=owner, name=called)
+        return m.Member(span=span, type="nodes", value=owner, field=name)
+    if name in (*FETCHED_FIELDS, "url", "endpoint"):
+        of_one = FUNCTIONS[name].returns
+        kind = observed_type(names, owner, of_one) if is_per_node(name) else of_one
+        return m.Apply(span=span, type=kind, function=name, arguments=(owner,))
+    if cluster and name not in NODE_FIELDS:
+        _report_unknown_node(resolver, node, cluster)
+    elif owner.type == "nodes":
+        _check_field_exists(resolver, node, "node", NODE_FIELDS)
+        if name == "status" and (services := names.services(owner)):
+            check_status(resolver.problems, span, services)
+    return m.Member(span=span, type="any", value=owner, field=name)
+
+
+def _report_unknown_node(resolver: ResolverBase, node: n.Attribute, cluster: m.Cluster) -> None:
+    misspelt = [each for each in cluster.node_names if not is_another_node(node.name, each)]
+    is_numbered = node.name[-1].isdigit()
+    fields = "" if is_numbered else f"; their fields are {', '.join(NODE_FIELDS)}"
+    resolver.problems.unknown(
+        "unknown-node",
+        name_span(node),
+        f"the cluster `{cluster.name}` has no node `{node.name}`",
+        node.name,
+        misspelt if is_numbered else (*misspelt, *NODE_FIELDS),
+        help=f"its nodes are {available_names(cluster.node_names)}{fields}",
+    )
 
 
 def _check_field_exists(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 
 from planc import model as m
 from planc.analysis import constant_folding
@@ -45,6 +46,8 @@ class NameResolver:
         """The name prefixes (`n` or a label) of node groups whose count is unknown."""
         self.sizes: dict[str, int] = {}
         """The size of each `let` of a file, by its key."""
+        self._values: dict[Span, m.Expression] = {}
+        """What each use of a local name stands for."""
         self.unfinished: dict[tuple[str, int], m.Cluster] = {}
         """A cluster whose `after ready` is being resolved, by its key and the depth of the
         analysis. Those steps can name it, but the declarations that they use cannot."""
@@ -60,6 +63,8 @@ class NameResolver:
                 is_http_status=local.is_http_status,
             )
         if local is not None:
+            if local.value is not None:
+                self._values[node.span] = local.value
             return m.Reference(
                 span=node.span,
                 type=local.type,
@@ -76,8 +81,7 @@ class NameResolver:
             return m.Reference(span=node.span, type="history", name="history", means="history")
         if node.id == "project":
             return m.Apply(span=node.span, type="text", function="project", arguments=())
-        is_in_service = any(each.in_service for each in scope.chain())
-        if not is_in_service and (owners := self.clusters_with(node.id, scope)):
+        if owners := self.clusters_with(node.id, scope):
             return self.node(node, owners, scope)
         self.unknown_name(node, scope)
         return self.resolver.placeholder(node.span)
@@ -98,10 +102,6 @@ class NameResolver:
             return
         if any(each.in_service for each in scope.chain()) and _is_own_node(node.id, scope.file):
             self.problems.report("unknown-name", node.span, message, help=OWN_NODES_HELP)
-            return
-        if owners := self.clusters_with(node.id, scope):
-            help = f"qualify the node with its cluster: `{self.short(owners[0])}.{node.id}`"
-            self.problems.report("unknown-name", node.span, message, help=help)
             return
         if _report_host_name(self.problems, "unknown-name", node, message, scope.file):
             return
@@ -132,12 +132,17 @@ class NameResolver:
 
     def clusters_with(self, name: str, scope: Scope) -> list[str]:
         """Return the keys of the file's clusters that have a node with this name."""
-        keys = []
-        for symbol in scope.file.clusters:
-            model = None if symbol.busy or _busy_members(symbol) else symbol.model
-            if isinstance(model, m.Cluster) and name in model.node_names:
-                keys.append(symbol.key)
-        return keys
+        clusters = scope.file.clusters
+        if any(each.in_service for each in scope.chain()):
+            if _is_own_node(name, scope.file):
+                return []
+            # Resolving another cluster could lead back to this service.
+            clusters = [e for e in clusters if {name, _label_of(name)} & _labels([e.node])]
+        free = (each for each in clusters if not each.busy and not _busy_members(each))
+        models = ((each.key, each.model) for each in free)
+        keys = [key for key, e in models if isinstance(e, m.Cluster) and e.node_called(name)]
+        # The clusters that the scenario names come first for `w1`, as they do for `w`.
+        return [key for key in scope.owners(name.removesuffix("1")) if key in keys] or keys
 
     def size(self, value: m.Expression, scope: Scope) -> int:
         """Return the size of a value in characters and items, and report one above the limit."""
@@ -176,7 +181,9 @@ class NameResolver:
             means="cluster",
             key=owners[0],
         )
-        return m.NodeReference(span=node.span, type="nodes", cluster=cluster, name=node.id)
+        model = self.cluster(cluster)
+        name = (model and model.node_called(node.id)) or node.id
+        return m.NodeReference(span=node.span, type="nodes", cluster=cluster, name=name)
 
     def short(self, key: str) -> str:
         symbol = self.registry.get(key)
@@ -282,23 +289,44 @@ class NameResolver:
         body = getattr(symbol.node, "body", ()) if symbol else ()
         return not any(isinstance(line, n.Broken) for line in body)
 
+    def value_of(self, expression: m.Expression) -> m.Expression:
+        """Return the expression behind a name, so that a check sees what a `let` holds."""
+        while isinstance(expression, m.Reference):
+            declared = self.model(expression.key) if expression.means == "let" else None
+            if isinstance(declared, m.Let):
+                expression = declared.value
+            elif not expression.key and expression.span in self._values:
+                expression = self._values[expression.span]
+            else:
+                break
+        return expression
+
+    def members(self, target: m.Expression) -> list[m.Expression]:
+        """Return the parts of a list or a sum of nodes, however it is nested or named."""
+        match found := self.value_of(target):
+            case m.ListOf(items=parts) | m.Apply(function="group" | "joined", arguments=parts):
+                return [each for part in parts for each in self.members(part)]
+        return [found]
+
     def cluster(self, expression: m.Expression | None) -> m.Cluster | None:
-        """Return the cluster if the expression is a plain reference to one."""
-        if isinstance(expression, m.Reference) and expression.means == "cluster":
-            found = self.model(expression.key)
+        """Return the cluster if the expression is a name of one."""
+        named = expression and self.value_of(expression)
+        if isinstance(named, m.Reference) and named.means == "cluster":
+            found = self.model(named.key)
             return found if isinstance(found, m.Cluster) else None
         return None
 
     def services(self, target: m.Expression) -> list[m.Service]:
         """Return the services of a target's nodes, or an empty list if they are not known."""
+        each = [self._services(member) for member in self.members(target)]
+        return [service for found in each for service in found] if all(each) else []
+
+    def _services(self, target: m.Expression) -> list[m.Service]:
         match target:
             case m.NodeReference():
                 return self.service_of(target)
-            case m.Apply(function="group", arguments=arguments):
-                each = [self.services(argument) for argument in arguments]
-                return [service for found in each for service in found] if all(each) else []
-            case m.Apply(arguments=(*_, last)) if target.type == "nodes":
-                return self.services(last)
+            case m.Apply(arguments=(*_, nodes), type="nodes") | m.Element(value=nodes):
+                return self.services(nodes) if target.type == "nodes" else []
         cluster = self.cluster(target)
         keys = [member.service.key for member in cluster.members] if cluster else []
         if not all(map(self.is_complete, keys)):
@@ -346,11 +374,18 @@ def _busy_members(cluster: Symbol) -> list[n.Nodes]:
 
 def _is_own_node(name: str, file: FileSymbols) -> bool:
     """Return whether a name in a service probably means a node of the cluster that runs it."""
-    clusters = (each.node for each in file.clusters if _busy_members(each))
-    lines = (line for each in clusters if isinstance(each, n.Cluster) for line in each.body)
-    labels = {e.label.id if e.label else "n" for e in lines if isinstance(e, n.Nodes)}
+    labels = _labels(each.node for each in file.clusters if _busy_members(each))
     # The cluster of a library's service is in another file.
-    return name.rstrip("0123456789") in labels if labels else bool(_NODE_NAME.fullmatch(name))
+    return _label_of(name) in labels if labels else bool(_NODE_NAME.fullmatch(name))
+
+
+def _labels(clusters: Iterable[n.Node]) -> set[str]:
+    lines = (line for each in clusters if isinstance(each, n.Cluster) for line in each.body)
+    return {each.label.id if each.label else "n" for each in lines if isinstance(each, n.Nodes)}
+
+
+def _label_of(node: str) -> str:
+    return node.rstrip("0123456789")
 
 
 def _nearest_of_kind(file: FileSymbols, kind: str) -> str:

@@ -7,6 +7,7 @@ import re
 from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.comparison_type_checks import comparable
+from planc.analysis.node_types import PER_NODE_HELP, combined, is_list_of_observations
 from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scope import Scope
 from planc.analysis.type_compatibility import (
@@ -169,6 +170,7 @@ def _report_not_comparable(
         "not-comparable",
         node.span,
         f"{describe_type(left.type)} cannot be compared with {describe_type(right.type)}",
+        help=PER_NODE_HELP if any(map(is_list_of_observations, (left, right))) else "",
     )
 
 
@@ -239,6 +241,8 @@ def _report_interpolated_counts(resolver: ResolverBase, pattern: n.Text) -> None
 def _arithmetic(
     resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> m.Expression:
+    if nodes := combined(node.span, node.op, left, right):
+        return nodes
     result = _result_type(node.op, left.type, right.type)
     if result is None:
         _report_wrong_operands(resolver, node, left, right)

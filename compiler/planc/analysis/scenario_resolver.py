@@ -162,7 +162,8 @@ class _ScenarioResolver:
                     "no-cases", loop.values.span, "the list is empty, so the scenario has no tests"
                 )
             items = values.items if isinstance(values, m.ListOf) else ()
-            kind = element_type(values)
+            # Each item is the value of one test, so a cluster among them stays whole.
+            kind = element_type(values.changed(type="list") if values.type == "nodes" else values)
             self.scope.names[loop.name.id] = self.local("loop", loop.name, kind, items)
             found.append(m.Loop(span=loop.span, name=loop.name.id, values=values))
         return tuple(found)

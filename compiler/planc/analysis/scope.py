@@ -17,6 +17,7 @@ from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 
 if TYPE_CHECKING:
+    from planc import model as m
     from planc.analysis.symbol_tables import FileSymbols
 
 Means = Literal["let", "variable", "parameter", "column", "loop", "word"]
@@ -40,6 +41,8 @@ class Local:
     """The numbers over which it iterates, if they are known."""
     size: int = 1
     """The size of its value in characters and items, with all names expanded."""
+    value: m.Expression | None = None
+    """The expression that it stands for, unless `set` can change it."""
     is_http_status: bool = False
     """Whether it is the status of an HTTP response, and both of its names are visible."""
     is_http_response: bool = False

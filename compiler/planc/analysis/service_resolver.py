@@ -25,9 +25,21 @@ from planc.analysis.tls_settings_resolver import tls_words
 from planc.analysis.tolerance_resolver import tolerance
 from planc.syntax import nodes as n
 from planc.vocabulary.keywords import SIGNALS
+from planc_vocabulary.port_selection import ADDRESS_FIELDS
 from planc_vocabulary.protocols import PROTOCOLS
 
-NODE_WORDS = ("name", "ip", "ip6", "data", "index", "zone", "cluster", "log", "spare")
+NODE_WORDS = (
+    "name",
+    *ADDRESS_FIELDS,
+    "ip",
+    "ip6",
+    "data",
+    "index",
+    "zone",
+    "cluster",
+    "log",
+    "spare",
+)
 Pairs = tuple[tuple[str, m.Expression], ...]
 
 

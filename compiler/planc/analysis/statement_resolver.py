@@ -363,7 +363,9 @@ class StatementResolver:
         self.variables.check_hiding(name, scope)
         kind = found.type if isinstance(found, m.Interval) else element_type(found)
         kind = "any" if resolved else kind
-        inner = scope.inner({name.id: Local("loop", kind, name.span)})
+        one = self.resolver.functions.selector(name.span, "first", found)
+        local = Local("loop", kind, name.span, value=one if kind == "nodes" else None)
+        inner = scope.inner({name.id: local})
         return m.For(
             span=node.span,
             name=name.id,

@@ -79,9 +79,8 @@ class VariableResolver:
             return bind, self.calls.result(value, call)
         found = self.resolver.analyse(value, scope)
         size = self.resolver.names.size(found, scope)
-        local = Local(
-            "variable", found.type, name.span, size=size, is_range=isinstance(found, m.Interval)
-        )
+        is_range = isinstance(found, m.Interval)
+        local = Local("variable", found.type, name.span, size=size, value=found, is_range=is_range)
         return m.Bind(span=node.span, name=name.id, value=found), local
 
     def _report_lost_update(self, node: n.Let, scope: Scope) -> None:

@@ -25,6 +25,7 @@ from planc.emit.unit_literals import literal
 from planc_vocabulary.measures import MEASURES
 
 RENAMED = {
+    "node": "node_named",
     "nodes": "nodes_of",
     "status": "status_of",
     "ready": "is_ready",
@@ -200,6 +201,8 @@ class Expressions:
         if condition := apply.item_condition:
             return planc("of_items", Constant(apply.function), self.lower(condition))
         arguments = [Argument(self.lower(argument)) for argument in apply.arguments]
+        if apply.function == "any_of" and (share := _is_share(apply.arguments[0])) is not None:
+            arguments.append(keyword("share", Constant(share)))
         if apply.by is not None:
             arguments.append(keyword("by", Constant(apply.by)))
         return planc(RENAMED.get(apply.function, apply.function), *arguments)
@@ -243,6 +246,12 @@ class Expressions:
         if window.form == "between":
             return planc("between_marks", Constant(window.start), Constant(window.end))
         return planc(window.form.replace(" ", "_"))
+
+
+def _is_share(count: m.Expression) -> bool | None:
+    """Return whether the N of `any N of` is a percentage, unless its value must or does tell."""
+    is_whole = isinstance(count, m.Constant) and count.type == "number" and type(count.value) is int
+    return None if is_whole or count.type == "any" else count.type == "percent"
 
 
 def is_number(expression: m.Expression) -> bool:

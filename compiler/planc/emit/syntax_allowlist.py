@@ -47,6 +47,7 @@ PLANC = frozenset(
         "peers", "each_argument", "project", "both", "either",
         "negate", "is_in", "contains", "matches", "or_none", "or_else", "if_else", "record",
         "items", "of_items",
+        "joined", "leaving_out",
         "between", "node", "any_of", "each", "all_of", "zone", "others", "group", "links_of",
         "links_to", "links_between", "heal", "fault", "sequence", "together", "pick", "weight",
         "repeat_every", "repeat", "when", "for_each", "do_call", "do_http", "do_exec", "do_python",

@@ -7,6 +7,7 @@ from typing import Any
 
 from planc import model as m
 from planc.analysis import constant_folding
+from planc_vocabulary.limits import share_of
 
 number = constant_folding.number_of
 Declarations = Mapping[str, m.Declaration]
@@ -55,7 +56,12 @@ def nodes_of(target: m.Expression | None, known: Declarations) -> frozenset[Node
             return frozenset((key, name) for name in found.node_names)
         case m.Apply(function="all_of" | "each" | "nodes", arguments=(inner,)):
             return nodes_of(inner, known)
-        case m.Apply(function="group", arguments=inner) | m.ListOf(items=inner):
+        case m.Apply(function="leaving_out", arguments=(removed, whole)):
+            kept, gone = nodes_of(whole, known), nodes_of(removed, known)
+            return None if kept is None or gone is None else kept - gone
+        case m.Reference(means="let", key=key) if isinstance(let := known.get(key), m.Let):
+            return nodes_of(let.value, known)
+        case m.Apply(function="group" | "joined", arguments=inner) | m.ListOf(items=inner):
             found_each = [nodes_of(each, known) for each in inner]
             if any(each is None for each in found_each):
                 return None
@@ -69,8 +75,10 @@ def min_selected(target: m.Expression, known: Declarations) -> int | None:
     if named is not None:
         return len(named)
     match target:
-        case m.Apply(function="any_of", arguments=(count, _)):
-            requested = number(count)
+        case m.Apply(function="any_of", arguments=(count, population)):
+            requested, nodes = number(count), nodes_of(population, known)
+            if requested is not None and count.type == "percent":
+                return None if nodes is None else share_of(float(requested), len(nodes))
             return int(requested) if requested is not None else None
         case m.Apply(function="majority" | "minority" as selector, arguments=(inner,)):
             nodes = nodes_of(inner, known)

@@ -4,18 +4,22 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.vocabulary.functions import FUNCTIONS
+from planc_vocabulary.port_selection import ADDRESS_FIELDS
 
 _UNIQUE = "unique_number"
 _CHOICES = ("leader", "any_of", "minority", "majority")
-_WITHOUT_STATE = (_UNIQUE, "unique_key", "url", "endpoint")
+_WITHOUT_STATE = (_UNIQUE, "unique_key", "node", "url", "endpoint")
 """The functions that need a running system, but read nothing of it that changes."""
-_FIXED_FIELDS = ("name", "index", "zone", "ip", "ip6", "port", "url", "endpoint")
+_FIXED_FIELDS = ("name", "index", "zone", "ip", "ip6", *ADDRESS_FIELDS)
 
 
 def is_choice(value: m.Expression) -> bool:
     """Return whether an expression chooses nodes, as `leader(store)` and `any 1 of store` do."""
     if isinstance(value, m.Reference):
         return value.has_choice and value.type == "nodes"
+    match value:
+        case m.ListOf(items=parts) | m.Apply(function="joined" | "leaving_out", arguments=parts):
+            return value.type == "nodes" and any(map(is_choice, parts))
     return isinstance(value, m.Apply) and value.function in _CHOICES
 
 

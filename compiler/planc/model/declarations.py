@@ -271,6 +271,11 @@ class Cluster(Declaration):
     original: Reference | None = None
     """The plan's cluster of which this is a scenario's copy, perhaps with other parameters."""
 
+    def node_called(self, name: str) -> str | None:
+        """Return the name of a node as it runs. The only node of `as w` is both `w` and `w1`."""
+        labels = (each.label for each in self.members if f"{each.label}1" == name)
+        return next((each for each in (name, *labels) if each in self.node_names), None)
+
 
 # --- clients and workloads ----------------------------------------------------------------------
 

@@ -93,7 +93,10 @@ class Element(TypedExpression):
 
 
 class Apply(TypedExpression):
-    """A builtin function or a target form (any_of, each, all_of, zone, others, group)."""
+    """A builtin function or a selector of nodes.
+
+    The selectors are any_of, each, all_of, zone, others, group, joined (`+`) and leaving_out (`-`).
+    """
 
     kind: Literal["apply"] = "apply"
     function: str

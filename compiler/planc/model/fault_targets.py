@@ -47,7 +47,7 @@ def _of_target(target: Expression) -> set[str] | None:
             return {f"{target.cluster.name}.{target.name}"}
         case Reference(means="cluster"):
             return {target.name}
-        case Apply(function="group"):
+        case Apply(function="group" | "joined"):
             return _union(map(_of_target, target.arguments))
         case Apply(arguments=(*_, population)):
             return _of_target(population)

@@ -38,14 +38,21 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.wait_extender import Evidence, Extension, WaitExtender
-from planc_runtime.errors import Inconclusive, Overloaded, PlancError, StepFailed, UserCodeFailed
+from planc_runtime.errors import (
+    CannotRun,
+    Inconclusive,
+    Overloaded,
+    PlancError,
+    StepFailed,
+    UserCodeFailed,
+)
 from planc_runtime.faults.statement_completion_tracker import lasted_enough
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.exchange import QuotingError, RequestFailed
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.expr import Qualified, describe
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.scope import Missing, WrongItems
 from planc_runtime.results.summary import PartSummary, Reason
 from planc_vocabulary.result_kinds import PERIOD, ROLE_READINGS, VIOLATED_AT, ResultKind
 
@@ -212,6 +219,8 @@ class Conditions:
             if condition.wanted in ("fails", "late") and wanted:
                 return Sample(None, unknowns=[f"the call was never sent: {no_target.message}"])
             return Sample(False if wanted else None, [no_target.message])
+        except WrongItems as mistake:
+            raise CannotRun(mistake.as_error_of_plan, help=mistake.help) from None
         except Missing as missing:
             return Sample(None, [missing.message])
         if len(samples) == 1:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from base64 import b64decode, b64encode
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_runtime.interfaces.exact_json import parse_json
@@ -23,7 +23,7 @@ from planc_runtime.plan.expr import (
     value_of,
 )
 from planc_runtime.plan.node_targets import AsNodes, nodes_in, with_port
-from planc_runtime.plan.nodeset import Each, NodeSet, NodeView, Records, field_of
+from planc_runtime.plan.nodeset import Each, NodeSet, NodeView, Records, field_of, flat
 from planc_runtime.plan.scope import COOKIE_JAR, Missing, Scope, WrongType
 from planc_runtime.plan.value_formatting import as_text, show
 from planc_vocabulary.decimals import add, parse_decimal, plain_number, total
@@ -51,7 +51,9 @@ def _same(values: Iterable[Any]) -> bool:
         return False
 
 
-def _distinct(values: Iterable[Any]) -> list[Any]:
+def _distinct(values: Iterable[Any]) -> list[Any] | NodeSet:
+    if isinstance(values, NodeSet):
+        return NodeSet(values.nodes)
     found: list[Any] = []
     for value in values:
         if value not in found:
@@ -245,8 +247,10 @@ class SortedBy(Expr):
     by: str
     reverse: Any = False
 
-    def value(self, scope: Scope) -> Records:
+    def value(self, scope: Scope) -> Any:
         records = value_of(self.records, scope)
+        if isinstance(records, NodeSet):
+            return flat(list(replace(self, records=records.one_by_one()).value(scope)))
         if not isinstance(records, list | tuple):
             raise WrongType(f"`{self.describe()}` needs a list, but got {show(records)}")
         reverse = bool(value_of(self.reverse, scope))
@@ -265,7 +269,10 @@ class SortedBy(Expr):
         return only_expressions(self.records, self.reverse)
 
 
-def _sorted(values: Any, reverse: Any = False) -> list[Any]:
+def _sorted(values: Any, reverse: Any = False) -> list[Any] | NodeSet:
+    if isinstance(values, NodeSet):
+        nodes = sorted(values, key=lambda node: (node.cluster, node.index), reverse=reverse)
+        return NodeSet(tuple(nodes))
     return sorted(values, reverse=reverse)
 
 

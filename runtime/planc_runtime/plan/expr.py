@@ -24,7 +24,7 @@ from planc_runtime.plan.ambiguous_names import IS_KEY
 from planc_runtime.plan.cell_texts import CELL_TEXTS, texts_at
 from planc_runtime.plan.comparisons import LENIENT, STRICT, InvalidComparison, TypeMismatch
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.nodeset import NodeSet, TestedName, field_of
+from planc_runtime.plan.nodeset import Each, NodeSet, TestedName, field_of
 from planc_runtime.plan.scope import (
     Incomparable,
     Missing,
@@ -524,6 +524,20 @@ _BINDINGS = {
 }
 
 
+def _of_only_node(symbol: str, left: Any, right: Any) -> tuple[Any, Any]:
+    """Beside a single value, the list for a set of one node stands for that node's value."""
+
+    def lone(side: Any, other: Any, *, is_searched: bool) -> Any:
+        is_of_one = isinstance(side, Each) and len(side) == 1 and not side.left_out
+        needs_list = is_searched or other is None or isinstance(other, list | tuple)
+        return side[0] if is_of_one and not needs_list else side
+
+    return (
+        lone(left, right, is_searched=symbol == "contains"),
+        lone(right, left, is_searched=symbol == "in"),
+    )
+
+
 @dataclass(frozen=True, eq=False, slots=True)
 class Binary(Expr):
     """A binary operator applied to two operands."""
@@ -534,6 +548,8 @@ class Binary(Expr):
 
     def value(self, scope: Scope) -> Any:
         left, right = value_of(self.left, scope), value_of(self.right, scope)
+        if isinstance(left, Each) or isinstance(right, Each):
+            left, right = _of_only_node(self.symbol, left, right)
         try:
             return (_STRICT_BINARY if scope.strict_types else BINARY)[self.symbol](left, right)
         except InvalidComparison as error:

@@ -14,7 +14,7 @@ from planc_runtime.plan.scope import Missing, NotNodes, NotObserved, Scope
 from planc_runtime.plan.value_formatting import show
 from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.limits import share_of
-from planc_vocabulary.phrases import shorten
+from planc_vocabulary.phrases import available_names
 from planc_vocabulary.port_selection import declares
 
 
@@ -46,7 +46,7 @@ def _named(name: str, source: Any, scope: Scope) -> NodeSet:
     found = NodeSet(tuple(e for e in everyone if cluster in ("", e.cluster))).called(bare)
     if len(found) == 1:
         return NodeSet(found, single=True)
-    names = shorten(", ".join(each.display_name for each in found or everyone), 200)
+    names = available_names([each.display_name for each in found or everyone])
     raise NotNodes(
         f"`{describe(source)}` gave {show(name)}, which names "
         f"{'several nodes' if found else 'no node'}",

@@ -81,6 +81,8 @@ class _Traversal:
         match part:
             case m.Operator():
                 yield from rules.comparison_problems(part, kind_of)
+            case m.Template():
+                yield from rules.template_problems(part, kind_of)
             case m.ExpectMeasure(value=limit) if limit is not None:
                 yield from rules.unlike_kinds(limit.span, Kind.NUMBER, kind_of(limit))
             case m.FaultUse():

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 
 from planc import model as m
 from planc.analysis import constant_folding
+from planc.analysis.node_types import PER_NODE_HELP
 from planc.analysis.operator_type_rules import COMPARISONS
 from planc.analysis.preflight.value_kinds import NODE_SETS, REPORTED, Kind
 from planc.analysis.type_compatibility import QUANTITIES
@@ -30,7 +31,6 @@ _MAY_CHANGE = (Kind.UNKNOWN, Kind.LIST, Kind.RECORD, *NODE_SETS)
 _OUTCOMES = ("ok", "fail", "unknown")
 _COUNTS = ("count", "len")
 _NEVER_NONE = (*_COUNTS, "str", "text", "captures", "files", "leaders", "followers", "running")
-_PER_NODE_HELP = "use `all`, `any`, `min`, `max` or `contains`, or check each node in a `for` loop"
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,7 +66,7 @@ def unlike_kinds(span: Span, left: Kind, right: Kind) -> Iterator[Problem]:
         help = "write `x in 1..5` or `not (x in 1..5)`, or compare with each end"
     elif sum(not kinds.isdisjoint(family) for family in _FAMILIES) > 1:
         message = f"{left.value} cannot be compared with {right.value}"
-        help = _PER_NODE_HELP if Kind.PER_NODE in kinds else "convert one side, as with `int(x)`"
+        help = PER_NODE_HELP if Kind.PER_NODE in kinds else "convert one side, as with `int(x)`"
     else:
         return
     yield Problem("not-comparable", span, message, help)
@@ -119,6 +119,15 @@ def _decided_count(operator: m.Operator) -> Iterator[Problem]:
             if count.function in _COUNTS and constant_folding.number_of(limit) == 0:
                 message = f"`{count.function}` is never below 0"
                 yield Problem("impossible-value", operator.span, message, "write `== 0` or `> 0`")
+
+
+def template_problems(template: m.Template, kind_of: KindOf) -> Iterator[Problem]:
+    """Refuse "{db.host}:{db.port}" for several nodes, which would join the hosts and the ports."""
+    for part in template.parts:
+        if isinstance(part, m.Member) and part.field == "port" and kind_of(part) is Kind.PER_NODE:
+            message = "this is a list with the port of each node"
+            help = "name one node, as in `db.n1.port`; `db.endpoint` lists each HOST:PORT"
+            yield Problem("several-nodes", part.span, message, help)
 
 
 def truth_problems(condition: m.Expression, kind: Kind, *, is_negated: bool) -> Iterator[Problem]:

@@ -10,7 +10,7 @@ from planc import model as m
 from planc.analysis.preflight.finding_collector import Findings, Reach
 from planc.analysis.preflight.member_access_evaluator import field_of, item_of, node_named
 from planc.analysis.preflight.node_selector_evaluator import require_nodes, select_nodes
-from planc.analysis.preflight.node_sets import Nodes, require_only_port, require_port
+from planc.analysis.preflight.node_sets import Nodes, one, require_only_port, require_port
 from planc.analysis.preflight.static_values import (
     BUILTINS,
     DATA,
@@ -22,6 +22,7 @@ from planc.analysis.preflight.static_values import (
     as_nodes,
     call_builtin,
     compute,
+    flat,
     join_text,
 )
 
@@ -98,7 +99,7 @@ class Evaluator:
                     self.findings, self.value(owner, names), self.value(index, names), index.span
                 )
             case m.ListOf(items=items):
-                return tuple(self.value(item, names) for item in items)
+                return flat(tuple(self.value(item, names) for item in items))
             case m.RecordOf(fields=fields):
                 values = [(key, self.value(each, names)) for key, each in fields]
                 named = {key: value for key, value in values if isinstance(key, str)}
@@ -216,7 +217,7 @@ class Evaluator:
         if apply.item_condition:
             return UNKNOWN
         arguments = [self.value(each, names) for each in apply.arguments]
-        if function == "group":
+        if function in ("group", "joined"):
             return as_nodes(tuple(arguments)) or UNKNOWN
         if function == "others" and not self.has_sides:
             self.findings.failure(
@@ -240,14 +241,23 @@ class Evaluator:
         if function in BUILTINS:
             return call_builtin(BUILTINS[function], arguments)
         target = arguments[0 if function == "changed" else -1]
+        if function == "node":
+            return self._named(target, apply)
         if apply.type == "nodes" and target is DATA:
             require_nodes(self.findings, target, apply.span)
         nodes = as_nodes(target)
-        return (
-            UNKNOWN
-            if nodes is None
-            else select_nodes(self.findings, self.clusters, apply, arguments[0], nodes)
-        )
+        return UNKNOWN if nodes is None else select_nodes(self.findings, apply, arguments[0], nodes)
+
+    def _named(self, name: Value, apply: m.Apply) -> Value:
+        """Evaluate `node("w1")`. Only a run knows the node of a name that the system gives."""
+        everyone = as_nodes(tuple(self.clusters.values()))
+        if not isinstance(name, str) or not everyone or "." in name or self.later:
+            return UNKNOWN
+        if len(found := everyone.called(name)) == 1:
+            return one(found[0])
+        message = f"`{name}` names {'several nodes' if found else 'no node'} here"
+        self.findings.failure("unknown-node", apply.span, message, f"the nodes are {everyone}")
+        return UNKNOWN
 
     def _address(self, apply: m.Apply, names: Names) -> Value:
         """Check the port of `url` or `endpoint`."""

@@ -2,21 +2,21 @@
 
 from __future__ import annotations
 
-from planc.analysis.member_access_resolver import NODE_FIELDS
+from planc.analysis.member_access_resolver import FETCHED_FIELDS, NODE_FIELDS
 from planc.analysis.preflight.finding_collector import Findings
 from planc.analysis.preflight.node_selector_evaluator import require_nodes, require_status
-from planc.analysis.preflight.node_sets import Nodes, one
+from planc.analysis.preflight.node_sets import Nodes, one, require_only_port
 from planc.analysis.preflight.static_values import DATA, UNKNOWN, Record, Value
 from planc.source.span import Span
 
-_RUNTIME_NODE_FIELDS = (*NODE_FIELDS, "port", "ports", "address", "state")
+_RUNTIME_NODE_FIELDS = (*NODE_FIELDS, "address", "state")
 """The fields that a node has at run time."""
 
 
 def node_named(findings: Findings, cluster: Value, name: str, span: Span) -> Value:
     if not isinstance(cluster, Nodes) or not cluster.members:
         return UNKNOWN
-    found = next((node for node in cluster.members if node.name == name), None)
+    found = next(iter(cluster.called(name)), None)
     if found is None:
         message = f"the cluster `{cluster.members[0].cluster}` has no node `{name}` here"
         findings.failure("unknown-node", span, message, f"its nodes are {cluster}")
@@ -36,12 +36,18 @@ def field_of(findings: Findings, owner: Value, field: str, span: Span) -> Value:
             return node_named(findings, owner, field, span)
         message = f"a node has no field `{field}`"
         findings.unknown("unknown-field", span, message, field, NODE_FIELDS)
+    elif field in FETCHED_FIELDS:
+        message = f"`{field}` is a field only of a name that is known to be a node"
+        findings.failure("unknown-field", span, message, f"write `{field}(NODE)`")
+    elif field == "port":
+        require_only_port(findings, owner, span, "name the port: NODE.ports.NAME")
+        return DATA
     elif field == "status":
         require_status(findings, owner, span)
         return DATA if all(node.name != field for node in owner.members) else UNKNOWN
     elif owner.exact and owner.single and field in ("name", "cluster", "zone", "spare"):
         return getattr(owner.members[0], field)
-    elif owner.single or all(node.name != field for node in owner.members):
+    elif field != "name" and (owner.single or not owner.called(field)):
         return DATA
     return UNKNOWN
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-
 from planc import model as m
 from planc.analysis.preflight.finding_collector import Findings
 from planc.analysis.preflight.node_sets import Nodes
@@ -11,10 +9,8 @@ from planc.analysis.preflight.static_values import DATA, SCALARS, UNKNOWN, Recor
 from planc.source.span import Span
 
 
-def select_nodes(
-    findings: Findings, started: Mapping[str, Value], apply: m.Apply, first: Value, nodes: Nodes
-) -> Value:
-    """Apply a selector to nodes. `first` is its first argument; `started` are the clusters."""
+def select_nodes(findings: Findings, apply: m.Apply, first: Value, nodes: Nodes) -> Value:
+    """Apply a selector to nodes. `first` is its first argument."""
     match apply.function:
         case "each" | "all_of":
             return Nodes(nodes.members, nodes.exact)
@@ -25,26 +21,27 @@ def select_nodes(
         case "zone":
             return nodes.where(lambda node: node.zone == first)
         case "any_of":
-            return nodes.some(single=first == 1)
+            return nodes.some(single=first == 1 and apply.arguments[0].type != "percent")
+        case "leaving_out":
+            removed = as_nodes(first)
+            if removed is None or not removed.exact:
+                return Nodes(nodes.members, exact=False)
+            return nodes.where(lambda node: node not in removed.members)
         case "running" | "minority" | "majority" | "changed":
             return nodes.some()
         case "leader" | "leaders" | "followers":
-            return _nodes_in_role(findings, started, apply, nodes)
+            return _nodes_in_role(findings, apply, nodes)
         case "status":
             require_status(findings, nodes, apply.span)
     return UNKNOWN
 
 
-def _nodes_in_role(
-    findings: Findings, started: Mapping[str, Value], apply: m.Apply, nodes: Nodes
-) -> Value:
-    """Return the nodes that may have a role, from the whole clusters of the given nodes."""
-    clusters = dict.fromkeys(node.cluster for node in nodes.members)
-    all_nodes = as_nodes(tuple(started.get(name, UNKNOWN) for name in clusters))
-    if all_nodes is None or not all_nodes.members:
+def _nodes_in_role(findings: Findings, apply: m.Apply, nodes: Nodes) -> Value:
+    """Return those of some nodes that may have a role."""
+    if not nodes.members:
         return UNKNOWN
     roles = {"leader", "follower"} if apply.function == "followers" else {"leader"}
-    eligible = all_nodes.where(lambda node: not roles.isdisjoint(node.service.role_names()))
+    eligible = nodes.where(lambda node: not roles.isdisjoint(node.service.role_names()))
     if not eligible.members:
         findings.failure(
             "no-such-role",
@@ -53,7 +50,7 @@ def _nodes_in_role(
             'declare it in the service: role leader when status.role == "leader"',
         )
         return UNKNOWN
-    return all_nodes.some() if len(roles) > 1 else eligible.some(single=apply.function == "leader")
+    return nodes.some() if len(roles) > 1 else eligible.some(single=apply.function == "leader")
 
 
 def require_status(findings: Findings, nodes: Nodes, span: Span) -> None:
@@ -69,6 +66,8 @@ def require_status(findings: Findings, nodes: Nodes, span: Span) -> None:
 
 def require_nodes(findings: Findings, target: Value, span: Span) -> bool:
     """Report a target that is definitely empty or not a node, and return False for it."""
+    if isinstance(target, str):
+        return True  # A parameter or a cell can hold the name of a node.
     if target is DATA or isinstance(target, (*SCALARS, Record)):
         help = "select nodes, for example n1, any 2 of store, or leader(store)"
         findings.failure("not-nodes", span, "this value is not a node", help)

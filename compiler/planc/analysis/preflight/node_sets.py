@@ -19,6 +19,7 @@ class Node:
     service: m.Service
     zone: str | None
     spare: bool
+    label: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,6 +37,12 @@ class Nodes:
 
     def some(self, *, single: bool = False) -> Nodes:
         return Nodes(self.members, exact=single and len(self.members) == 1, single=single)
+
+    def called(self, name: str) -> list[Node]:
+        """Return the nodes with a name. The only node of `as w` is both `w` and `w1`."""
+        return [node for node in self.members if node.name == name] or [
+            node for node in self.members if f"{node.name}1" == name and node.label == node.name
+        ]
 
     def __str__(self) -> str:
         names = [f"`{node.name}`" for node in self.members[:4]]
@@ -56,7 +63,7 @@ def place(cluster: str, lines: Iterable[tuple[m.Nodes, m.Service, int]]) -> Node
                 name = f"n{numbered}"
             else:
                 name = line.label if count == 1 else f"{line.label}{position}"
-            placed.append(Node(cluster, name, service, line.zone, line.spare))
+            placed.append(Node(cluster, name, service, line.zone, line.spare, line.label))
     return Nodes(tuple(placed))
 
 

@@ -103,7 +103,7 @@ class _ScenarioChecker:
         evaluator = self.evaluator
         tables: list[tuple[str | None, Sequence[Value]]] = []
         for loop in scenario.loops:
-            values = evaluator.side(loop.values, {})
+            values = self._tests_of(loop.values)
             if values == ():
                 message = "the list is empty, so the scenario has no tests"
                 help = "add a value, or remove the scenario"
@@ -115,6 +115,15 @@ class _ScenarioChecker:
                 (None, [Record(dict(zip(cases.columns, c, strict=False))) for c in cells])
             )
         return tables
+
+    def _tests_of(self, values: m.Expression) -> Value:
+        """Each item is the value of one test, so the sets of nodes in the list stay apart."""
+        if isinstance(values, m.Reference) and values.means == "let":
+            declared = self.evaluator.declared(values.key)
+            return self._tests_of(declared.value) if isinstance(declared, m.Let) else UNKNOWN
+        if isinstance(values, m.ListOf):
+            return tuple(self.evaluator.side(each, {}) for each in values.items)
+        return self.evaluator.side(values, {})
 
     def _distinct(self, declarations: Sequence[m.Declaration], scenario: m.Scenario) -> bool:
         """Report two clusters or mocks with the same name, which a run cannot distinguish."""

@@ -28,7 +28,6 @@ from planc.model.blocks import definitions
 from planc.source.span import Span
 from planc.vocabulary import FAULTS
 from planc_vocabulary import limits
-from planc_vocabulary.faults import kinds_of
 from planc_vocabulary.phrases import available_names
 from planc_vocabulary.port_selection import having_port
 from planc_vocabulary.protocols import get_protocol
@@ -40,8 +39,6 @@ _SAMPLE_SIZE = 64
 quickly. The runtime checks the limits of the others."""
 _MIN_REPEAT_INTERVAL = 0.001
 """The runtime pauses at least this long between two rounds of `repeat every`."""
-_HOOKS_ONLY = kinds_of("byzantine")
-"""The byzantine faults that no link fault can emulate."""
 
 Row = TypeVar("Row")
 
@@ -277,7 +274,7 @@ class StatementChecker:
             if (
                 require_nodes(self.findings, value, target.span)
                 and nodes
-                and fault.name in _HOOKS_ONLY
+                and FAULTS[fault.name].category == "byzantine"
             ):
                 require_hook(self.findings, nodes, fault.name, target.span)
         if fault.trigger:

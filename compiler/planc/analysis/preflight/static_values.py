@@ -57,6 +57,18 @@ def as_nodes(value: Value) -> Nodes | None:
     return Nodes(members, all(part.exact for part in parts))
 
 
+def flat(items: tuple[Value, ...]) -> Value:
+    """Return a list of nodes as one set, and any other list unchanged."""
+    nodes = as_nodes(items)
+    if nodes and nodes.members:
+        return nodes
+    # With an unknown item it may be a set, whose length and items are not those of the list.
+    may_be_nodes = any(each is UNKNOWN for each in items) and any(
+        isinstance(each, Nodes) for each in items
+    )
+    return UNKNOWN if may_be_nodes else items
+
+
 def join_text(parts: list[Value]) -> Value:
     """Join strings and integers. Other values are formatted with their unit only at run time."""
     if not all(type(part) in (str, int) for part in parts):

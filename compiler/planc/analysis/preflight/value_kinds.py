@@ -11,8 +11,8 @@ from enum import Enum
 
 from planc import model as m
 from planc.analysis.member_access_resolver import NODE_FIELDS
+from planc.analysis.node_types import is_per_node
 from planc.analysis.type_compatibility import QUANTITIES
-from planc.vocabulary import FUNCTIONS
 from planc_vocabulary.protocols import PROTOCOLS
 
 
@@ -91,6 +91,8 @@ class KindInference:
             case m.Operator(op="+" | "-", type="any", operands=operands):
                 kinds = {self.of(each, names) for each in operands} - {Kind.NUMBER}
                 return _if_reported(common_kind(kinds))
+            case m.ListOf(type="nodes", items=(_, _, *_)):
+                return Kind.SEVERAL_NODES
             case m.Conditional(then=then, otherwise=otherwise):
                 return common_kind((self.of(then, names), self.of(otherwise, names)))
             case m.Apply(arguments=(first, *_)):
@@ -98,7 +100,7 @@ class KindInference:
         return _OF_TYPES.get(expression.type, Kind.UNKNOWN)
 
     def of_items(self, values: m.Expression, names: Kinds) -> Kind:
-        if isinstance(values, m.ListOf):
+        if isinstance(values, m.ListOf) and values.type != "nodes":
             return common_kind(self.of(each, names) for each in values.items)
         kind = self.of(values, names)
         return Kind.NODES if kind in NODE_SETS else _if_reported(kind)
@@ -130,18 +132,14 @@ class KindInference:
         return Kind.UNKNOWN
 
     def _of_function(self, apply: m.Apply, argument: Kind) -> Kind:
-        function = FUNCTIONS.get(apply.function)
         if apply.function == "nodes" and argument in NODE_SETS:
             return argument
         if apply.function == "status":
             return _of_field(argument, "status")
         if apply.function in (*_KEEP_THE_UNIT, "json") and apply.type == "any":
             return Kind.STATUS_VALUE if argument is Kind.PER_NODE else _if_reported(argument)
-        takes_nodes = function is not None and function.parameters[0] == "nodes"
-        is_per_node = takes_nodes and apply.type not in ("nodes", "bool")
-        if is_per_node and not isinstance(apply.arguments[0], m.NodeReference):
-            # For several nodes, the result is a list of the declared type.
-            return Kind.UNKNOWN
+        if is_per_node(apply.function) and argument is Kind.SEVERAL_NODES:
+            return Kind.PER_NODE
         return _OF_TYPES.get(apply.type, Kind.UNKNOWN)
 
 

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from planc import model as m
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
-from planc.lint.static_values import nodes_of, number
+from planc.lint.static_values import min_selected, nodes_of
 
 
 @rule(
@@ -39,8 +39,8 @@ def check(plan: Subject) -> Iterator[Finding]:
         for part in m.walk(body):
             if not isinstance(part, m.Apply) or part.function != "any_of":
                 continue
-            requested, population = part.arguments
-            nodes, count = nodes_of(population, plan.declarations), number(requested)
+            nodes = nodes_of(part.arguments[-1], plan.declarations)
+            count = min_selected(part, plan.declarations)
             if nodes is not None and count is not None and 1 < count == len(nodes):
                 yield Finding(
                     part.span,

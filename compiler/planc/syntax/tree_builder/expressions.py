@@ -281,8 +281,15 @@ class Expressions(BuilderBase):
         self.report("PLC0156", key.span, message, help=f"write `{written}`", replace=written)
         return written
 
-    def binary(self, span: Span, children: Children) -> n.Binary:
-        return n.Binary(span, children[1], children[0], children[2])
+    def binary(self, span: Span, children: Children) -> n.Expr:
+        left, op, right = children
+        # A choice from which nodes were then taken away would have fewer than it says.
+        is_choice = op == "-" and isinstance(left, n.AnyOf)
+        is_rolling = op in ("+", "-") and isinstance(left, n.EachOf)
+        if (is_choice or is_rolling) and left.span.start == span.start:
+            among = self.binary(left.of.span.to(span), [left.of, op, right])
+            return n.AnyOf(span, left.count, among) if is_choice else n.EachOf(span, among)
+        return n.Binary(span, op, left, right)
 
     def comparisons(self, span: Span, children: Children) -> n.Expr:
         """Build one comparison or a chain. `x not in y` is short for `not (x in y)`."""
@@ -296,10 +303,16 @@ class Expressions(BuilderBase):
 
     # --- targets ---
 
-    any_of = node(n.AnyOf)
     each_of = node(n.EachOf)
     all_of = node(n.AllOf)
     others = node(n.Others)
+
+    def any_of(self, span: Span, children: Children) -> n.AnyOf:
+        count, population = children
+        if type(count) is tuple:
+            # The parentheses are parsed like those of `any(...)`. The types refuse several counts.
+            count = count[0] if len(count) == 1 else n.ListLiteral(span, count)
+        return n.AnyOf(span, count, population)
 
     def targets(self, span: Span, children: Children) -> Any:
         return children[0] if len(children) == 1 else n.ListLiteral(span, tuple(children))

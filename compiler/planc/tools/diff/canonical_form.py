@@ -194,8 +194,10 @@ class Canonicalizer:
             return ("=", arguments[0][1], _EXTREMES[part.function](known))
         if part.function == "all_of":
             return arguments[0]
-        sides = ordered(arguments) if part.function == "group" else arguments
-        return ("apply", part.function, part.by, sides)
+        if part.function in ("group", "joined"):
+            members = (inner for each in arguments for inner in members_of(each))
+            return ("apply", "group", None, ordered(tuple(members)))
+        return ("apply", part.function, part.by, arguments)
 
     def template(self, part: m.Template, env: Env) -> Form:
         found: list[Form] = []
@@ -478,3 +480,13 @@ def similarity(old: Form, new: Form) -> float:
 
     a, b = Counter(leaves(old)), Counter(leaves(new))
     return 2 * (a & b).total() / max(1, a.total() + b.total())
+
+
+def members_of(nodes: Form) -> tuple[Form, ...]:
+    """Return the parts of a list or a sum of nodes, however it is nested."""
+    match nodes:
+        case ("apply", "group", _, parts):
+            return tuple(parts)
+        case ("ListOf", *fields):
+            return tuple(inner for each in dict(fields)["items"] for inner in members_of(each))
+    return (nodes,)

@@ -6,11 +6,21 @@ the second, or None if the forms are equal. Swapping the arguments mirrors the v
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping
 from typing import Any
 
-from planc.tools.diff.canonical_form import Form
-from planc.tools.diff.change import DIFFERENT, STRONGER, Verdict, by_set, by_size, combine_verdicts
+from planc.tools.diff.canonical_form import Form, members_of
+from planc.tools.diff.change import (
+    DIFFERENT,
+    STRONGER,
+    WEAKER,
+    Verdict,
+    by_set,
+    by_size,
+    combine_verdicts,
+)
+from planc_vocabulary.limits import share_of
 
 
 def field(form: Form, name: str) -> Form:
@@ -105,6 +115,8 @@ def compare_targets(old: Form, new: Form, sizes: tuple[Sizes, Sizes]) -> Verdict
     named = (_named_nodes(old), _named_nodes(new))
     if named[0] is not None and named[1] is not None:
         return by_set(named[0], named[1], STRONGER)
+    if verdict := _by_inclusion(old, new):
+        return verdict
     before, after = _target_extent(old, sizes[0]), _target_extent(new, sizes[1])
     if before is None or after is None or before == after:
         return DIFFERENT
@@ -123,6 +135,8 @@ def compare_node_sets(old: Form, new: Form, sizes: tuple[Sizes, Sizes]) -> Verdi
     named = (_named_nodes(old), _named_nodes(new))
     if named[0] is not None and named[1] is not None and ONE_NODE not in (old, new):
         return by_set(named[0], named[1], STRONGER)
+    if verdict := _by_inclusion(old, new):
+        return verdict
     extents = (_target_extent(old, sizes[0]), _target_extent(new, sizes[1]))
     if extents[0] is None or extents[1] is None:
         return DIFFERENT
@@ -133,14 +147,29 @@ def compare_node_sets(old: Form, new: Form, sizes: tuple[Sizes, Sizes]) -> Verdi
 
 
 def _named_nodes(form: Form) -> tuple[Form, ...] | None:
-    match form:
-        case ("node", *_):
-            return (form,)
-        case ("apply", "group", _, members) if all(each[0] == "node" for each in members):
-            return tuple(members)
-        case ("ListOf", *_) if all(each[0] == "node" for each in field(form, "items")):
-            return tuple(field(form, "items"))
-    return None
+    members = members_of(form)
+    return members if all(each[0] == "node" for each in members) else None
+
+
+def _by_inclusion(old: Form, new: Form) -> Verdict | None:
+    """Compare two sets of which only one is a part of the other, whatever nodes they have."""
+    grows, shrinks = _is_part(old, new), _is_part(new, old)
+    return None if grows == shrinks else STRONGER if grows else WEAKER
+
+
+def _is_part(part: Form, whole: Form) -> bool:
+    match part, whole:
+        case ("apply", "nodes", _, (inner,)), _:
+            return _is_part(inner, whole)
+        case _, ("apply", "nodes", _, (inner,)):
+            return _is_part(part, inner)
+        case ("apply", "leaving_out", _, (gone, kept)), ("apply", "leaving_out", _, (less, of)) if (
+            _is_part(kept, of) and _is_part(less, gone)
+        ):
+            return True
+        case ("apply", "leaving_out", _, (_, kept)), _ if _is_part(kept, whole):
+            return True
+    return not Counter(members_of(part)) - Counter(members_of(whole))
 
 
 def _target_extent(form: Form, sizes: Sizes) -> tuple[float, float] | None:
@@ -154,14 +183,21 @@ def _target_extent(form: Form, sizes: Sizes) -> tuple[float, float] | None:
             return (2.0, float(sizes.get(identity, _ASSUMED_SIZE)))
         case ("node", *_):
             return (1.0, 1.0)
-        case ("ListOf", *_) if (listed := _named_nodes(form)) is not None:
-            return (1.0, float(len(set(listed))))
+        case ("ListOf", *_) if listed := tuple(dict.fromkeys(members_of(form))):
+            return _target_extent(("apply", "group", None, listed), sizes)
+        case ("apply", "node", *_):
+            return (1.0, 1.0)
+        case ("apply", "leaving_out", _, (removed, population)):
+            pool, gone = _target_extent(population, sizes), _target_extent(removed, sizes)
+            if pool is None or gone is None:
+                return None
+            return (min(pool[0], 2.0 - gone[0]), max(0.0, pool[1] - gone[1]))
         case ("apply", "any_of", _, (count, population)):
             known, pool = numbers(count), _target_extent(population, sizes)
             if known is None or pool is None:
                 return None
-            selects_all = known[0] >= pool[1]
-            return pool if selects_all else (min(pool[0], 1.0), float(known[0]))
+            size = share_of(float(known[0]), int(pool[1])) if count[1] == "percent" else known[0]
+            return pool if size >= pool[1] else (min(pool[0], 1.0), float(size))
         case ("apply", str() as function, _, arguments):
             pool = _target_extent(arguments[-1], sizes) if arguments else None
             return _selector_extent(function, arguments, pool, sizes)

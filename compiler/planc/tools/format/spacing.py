@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import pairwise
 
 from planc.syntax.token_recorder import Token
 from planc_grammar.terminal_sets import SOFT_NAMES, kinds
@@ -41,10 +42,22 @@ def _needs_space(tokens: Sequence[Token], index: int) -> bool:
     if _in_grpc_method(tokens, index - 1):
         return "SLASH" not in (before.kind, token.kind)
     if token.kind == "LPAR":
-        return before.kind not in _CALLEES
+        return before.kind not in _CALLEES or _opens_count(tokens, index)
     if token.kind == "LSQB":
         return before.kind not in ("NAME", "RPAR", "RSQB", "TEXT", "RBRACE")
     return not (token.kind == "RBRACE" and before.kind in ("LBRACE", "_RECORD"))
+
+
+def _opens_count(tokens: Sequence[Token], index: int) -> bool:
+    """Return whether a parenthesis is that of `any (n + 1) of`, and no call of `any`."""
+    if tokens[index - 1].kind != "ANY":
+        return False
+    depth = 0
+    for token, following in pairwise(tokens[index:]):
+        depth += (token.kind in _OPENING) - (token.kind in _CLOSING)
+        if not depth:
+            return following.kind == "OF"
+    return False
 
 
 def _innermost_bracket(tokens: Sequence[Token], index: int) -> str:

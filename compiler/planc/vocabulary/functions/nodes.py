@@ -9,7 +9,7 @@ DEFINITIONS = (
         "leader(C)",
         ("nodes",),
         "nodes",
-        "Returns the leader. Among several, it is the one with the highest `status.term`.",
+        "Returns the leader among the nodes. Of several, the one with the highest `status.term`.",
         'expect leader(store).status.role == "leader"',
         needs="world",
     ),
@@ -17,7 +17,7 @@ DEFINITIONS = (
         "leaders(C)",
         ("nodes",),
         "nodes",
-        "Returns the running nodes that were last seen as leaders.",
+        "Returns those of the nodes that run, and were last seen as leaders.",
         "expect count(leaders(store)) == 1",
         needs="world",
     ),
@@ -25,7 +25,7 @@ DEFINITIONS = (
         "followers(C)",
         ("nodes",),
         "nodes",
-        "Returns the running nodes that were last seen as followers.",
+        "Returns those of the nodes that run, and were last seen as followers.",
         "eventually within 5s count(followers(store)) == 2",
         needs="world",
     ),
@@ -65,6 +65,19 @@ DEFINITIONS = (
         crash store.n3
         expect count(nodes(store)) == 3
         """,
+    ),
+    FunctionDefinition(
+        "node(NAME)",
+        ("text",),
+        "nodes",
+        'Returns the node that has a name, such as `"w1"` or `"workers.w1"`. A name of no node is a'
+        " mistake of the plan.",
+        """
+        let name = leader(store).name
+        crash node(name)
+        expect count(running(store)) == 2
+        """,
+        needs="world",
     ),
     FunctionDefinition(
         "spares(C)",

@@ -45,7 +45,7 @@ DEFINITIONS = (
         "endpoint(T, PORT)",
         ("nodes", "any"),
         "text",
-        "Returns `ip:port`. The port is optional if the node has only one.",
+        "Returns `host:port`. The port is optional if the node has only one.",
         'expect endpoint(shop, http) == "{shop.ip}:8000"',
         needs="world",
     ),
@@ -53,7 +53,8 @@ DEFINITIONS = (
         "url(T, PORT)",
         ("nodes", "any"),
         "text",
-        "Returns `http://ip:port`. The port is optional if the node has only one.",
+        "Returns `scheme://host:port`, with [the port's scheme](expressions.md#addresses). The port"
+        " is optional if the node has only one.",
         'expect http GET "{url(shop)}/health" has code == 200',
         needs="world",
     ),

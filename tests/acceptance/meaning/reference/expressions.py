@@ -11,7 +11,7 @@ from fractions import Fraction
 
 from planc.syntax import nodes as n
 
-from .ideal_system import Down, Node, Undecided, leader, running
+from .ideal_system import Down, Node, Undecided, flat, leader, nodes_in, running, some_of
 from .truth import Incomplete, Invalid, Range, are_same, compare, is_true, quantify
 
 UNITS = {"ms": 1, "s": 1000, "%": Fraction(1, 100), "/s": 1}
@@ -23,7 +23,7 @@ FUNCTIONS = {
     "leader": leader,
     "max": max,
     "min": min,
-    "nodes": list,
+    "nodes": nodes_in,
     "ready": lambda node: node.running,
     "running": running,
     "same": are_same,
@@ -85,7 +85,7 @@ def evaluate(expression, names):
         case n.Text(parts=parts):
             return "".join(part if type(part) is str else str(value(part)) for part in parts)
         case n.ListLiteral(items=items):
-            return [value(item) for item in items]
+            return flat([value(item) for item in items])
         case n.Record(fields=fields):
             return {name: value(item) for name, item in fields}
         case n.Range(low=low, high=high):
@@ -96,12 +96,15 @@ def evaluate(expression, names):
             return field_of_result(names[owner], name)
         case n.Attribute(value=owner, name=name):
             return field(value(owner), name)
-        case n.AnyOf(of=nodes):
-            return value(nodes)[0]  # A plan that depends on the choice has no single verdict.
+        case n.AnyOf(count=count, of=nodes):
+            size = value(count) if count else 1
+            return some_of(nodes_in(value(nodes)), size, isinstance(count, n.Quantity))
+        case n.Call(function=n.Name(id="node"), arguments=[name]):
+            return names[value(name)].value
         case n.Call(
             function=n.Name(id="all" | "any" | "count" as word),
             arguments=[n.Binary() | n.Unary() as condition],
-        ):
+        ) if condition.op not in ARITHMETIC:
             truths = for_each_item(condition, names)
             return sum(truths) if word == "count" else names[f"{word}()"].value(truths)
         case n.Call(function=function, arguments=arguments):
@@ -122,7 +125,7 @@ def evaluate(expression, names):
                 return quantify(Incomplete([value(right)]), decisive)
             return first if first is decisive else is_true(value(right))
         case n.Binary(op=symbol, left=left, right=right) if symbol in ARITHMETIC:
-            return ARITHMETIC[symbol](value(left), value(right))
+            return calculate(symbol, value(left), value(right))
         case n.Binary(op=symbol, left=left, right=right):
             return compare(symbol, value(left), value(right))
         case n.CallOutcome(call=call, form="has", has=condition):
@@ -134,6 +137,14 @@ def evaluate(expression, names):
         case n.CallOutcome(call=call, form="late"):
             return send(call, names)["code"] is None
     raise NotImplementedError(expression)
+
+
+def calculate(symbol, left, right):
+    if not nodes_in([left, right]):
+        return ARITHMETIC[symbol](left, right)
+    if symbol == "+":
+        return nodes_in([left, right])
+    return [node for node in nodes_in(left) if node not in nodes_in(right)]
 
 
 def for_each_item(condition, names):

@@ -69,8 +69,27 @@ def clusters(defects, clock):
     return {"store": store, "site": [Node("web", Shop(clock, defects))]}
 
 
+def nodes_in(value):
+    """Return the nodes of a node or of a list of them, each once, or None for any other value."""
+    if not isinstance(value, list):
+        return [value] if isinstance(value, Node) else None
+    parts = [nodes_in(each) for each in value]
+    return None if None in parts else list(dict.fromkeys(n for part in parts for n in part))
+
+
+def flat(items):
+    return nodes_in(items) or items
+
+
+def some_of(nodes, count, is_share):
+    """A plan that depends on the choice has no single verdict, so any choice will do."""
+    if is_share:
+        count = min(range(1, len(nodes) + 1), key=lambda size: abs(size - count * len(nodes)))
+    return nodes[0] if count == 1 and not is_share else nodes[:count]
+
+
 def running(nodes):
-    return [node for node in nodes if node.running]
+    return [node for node in nodes_in(nodes) if node.running]
 
 
 def leader(nodes):

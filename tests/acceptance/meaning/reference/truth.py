@@ -7,7 +7,7 @@ import operator
 from dataclasses import dataclass
 from fractions import Fraction
 
-from .ideal_system import Down, Undecided
+from .ideal_system import Down, Undecided, nodes_in
 
 ORDERINGS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
 
@@ -80,6 +80,8 @@ def equal(left, right):
         raise Invalid
     if left is None or right is None:
         return left is right
+    if nodes := nodes_in([left, right]):
+        return len(nodes_in(left)) == len(nodes) == len(nodes_in(right))
     if kind(left) is not kind(right):
         raise Invalid
     if kind(left) is list:

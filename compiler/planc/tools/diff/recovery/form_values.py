@@ -91,6 +91,10 @@ class FormValues:
                 return tuple(each for member in members for each in self.split(member))
             case ("ListOf", *_):
                 return tuple(each for member in items(form) for each in self.split(member))
+            case ("apply", "leaving_out", _, (removed, whole)):
+                kept, gone = self.split(whole), self.split(removed)
+                if all(each[0] == "node" for each in (*kept, *gone)):
+                    return tuple(each for each in kept if each not in gone)
             case ("chosen", _, choice):
                 return self.split(choice)
             case ("ref", _):

@@ -83,14 +83,17 @@ def run_all(class_: planc.Expr) -> planc.Action:
                 # > together {
                 planc.together(
                     # > crash any n of class_ for 1s
-                    planc.crash(planc.any_of(n, class_), seconds=1.0),
+                    planc.crash(planc.any_of(n, class_, share=False), seconds=1.0),
                     # > for n in [3] {
                     planc.for_each(
                         "n",
                         [3],
                         lambda n_2: planc.sequence(
                             # > pause any n of class_ for 1s
-                            planc.pause(planc.any_of(n_2, class_), seconds=1.0),
+                            planc.pause(
+                                planc.any_of(n_2, class_, share=False),
+                                seconds=1.0,
+                            ),
                         ),
                     ),
                 ),
