@@ -90,7 +90,7 @@ def _of_each_node(stores: Sequence[str]) -> Iterator[_Scenario]:
         return
     yield _Scenario("each node is cut off", "node_alone(store)", needs_leader=False)
     # A node holds a lock for a few round trips to its store, which a stall would seldom meet.
-    slow = "".join(f"slow links of {each} by 50ms\n" for each in stores)
+    slow = "".join(f"at 1s slow links of {each} by 50ms\n" for each in stores)
     yield _Scenario(
         "each node stalls in the middle of its work",
         f"{slow}stalled_node(store)",
