@@ -86,6 +86,10 @@ class CounterBounds:
         acknowledged = (o for o, _ in self._changes if o.outcome is Outcome.OK)
         return next((o for o in acknowledged if completion(o) < invocation(read)), None)
 
+    def begun_by(self, read: Operation) -> list[Operation]:
+        """Return the changes that a read must or may include."""
+        return [each for each, _ in self._changes if invocation(each) < completion(read)]
+
     def sums(self, read: Operation) -> list[str]:
         acknowledged = self.acknowledged(invocation(read))
         low, high = self.least(read) - acknowledged, self.most(read) - acknowledged

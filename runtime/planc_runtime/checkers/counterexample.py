@@ -39,13 +39,15 @@ def counterexample_data(
     dependencies: Sequence[Dependency] = (),
     against: Operation | None = None,
     mark: str = IMPOSSIBLE,
+    premises: Iterable[Operation] = (),
 ) -> dict[str, Any]:
     """Return a counterexample, with its dependency cycle if it has one, as plain data.
 
     `culprits` holds the indices of the operations to highlight. The default is the ok operation
     that completed last, because the history is valid up to that operation. A cycle has no default
     culprit. `against` is the operation that most directly contradicts the first culprit. It is
-    always included. `mark` is the label that the report shows on culprits.
+    always included. `mark` is the label that the report shows on culprits. `premises` are further
+    operations that the proof needs and a diagram does not, such as the changes of a counter.
     """
     unique = {operation.index: operation for operation in operations}
     if against is not None:
@@ -80,6 +82,7 @@ def counterexample_data(
         "against": None if against is None else against.index,
         "mark": mark,
         "omitted": len(proof) - len(shown),
+        "premises": sorted({each.index for each in premises} - unique.keys()),
     }
 
 

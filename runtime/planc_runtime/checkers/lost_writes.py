@@ -196,7 +196,15 @@ def _miscounted(key: KeyHistory) -> Verdict | None:
             wrong = f"{key.name} is {number_text(value)}, not at {side} {number_text(bound)}"
             measured = f"acknowledged changes were lost: {wrong}"
             lines, first = [describe(read), *tally.sums(read)], tally.first_acknowledged(read)
-            return violated(_EXPECTATION, measured, [read], lines, against=first, symptom=LOST)
+            return violated(
+                _EXPECTATION,
+                measured,
+                [read],
+                lines,
+                against=first,
+                premises=tally.begun_by(read),
+                symptom=LOST,
+            )
     return None
 
 

@@ -48,7 +48,7 @@ def queue_total(history: History, *, options: Mapping[str, Any], budget: Budget)
 
 def at_least_once(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
     """Check that every acknowledged message is delivered. Duplicates are allowed."""
-    return _check(history, "at-least-once", _lost)
+    return _check(history, "at-least-once", _lost, ("lost",))
 
 
 def exactly_once(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
@@ -64,7 +64,10 @@ def exactly_once(history: History, *, options: Mapping[str, Any], budget: Budget
 
 
 def _check(
-    history: History, property_name: str, find_anomalies: Callable[[Channel], Sequence[Anomaly]]
+    history: History,
+    property_name: str,
+    find_anomalies: Callable[[Channel], Sequence[Anomaly]],
+    forbidden: Sequence[str] = _ANOMALY_KINDS,
 ) -> Verdict:
     found = channels(history)
     acknowledged = sum(1 for channel in found for _ in channel.acknowledged())
@@ -81,9 +84,10 @@ def _check(
         ]
         lines = list(dict.fromkeys(line for each in described for line in each))
         proof = [operation for _, operations in anomalies for operation in operations]
-        measured = f"{_format_counts(data)} of {plural(acknowledged, 'acknowledged message')}"
         culprits = {o.index for _, operations in anomalies for o in _culprits(operations)}
-        kinds = tuple(name for name in _ANOMALY_KINDS if data[name])
+        kinds = tuple(name for name in forbidden if data[name])
+        counts = ", ".join(f"{data[name]} {name}" for name in kinds)
+        measured = f"{counts} of {plural(acknowledged, 'acknowledged message')}"
         mark, symptom = _MARKS.get(kinds, "wrong"), next(iter(kinds), "")
         return violated(
             property_name,
@@ -142,10 +146,6 @@ def _anomaly_counts(found: Sequence[Channel]) -> dict[str, Any]:
         "never_acknowledged": sum(channel.uncertain() for channel in found),
         "reordered": sum(_count_reordered(channel) for channel in found),
     }
-
-
-def _format_counts(data: Mapping[str, int]) -> str:
-    return ", ".join(f"{data[name]} {name}" for name in _ANOMALY_KINDS if data[name])
 
 
 def _lost(channel: Channel) -> list[Anomaly]:

@@ -179,12 +179,13 @@ def _violated(steps: Sequence[Step], budget: Budget) -> Verdict:
         "no total order of the operations respects the order in which each client sent its own; "
         f"{len(shown)} of them show it"
     )
-    return violated(_WANTED, measured, shown)
+    changes = (step.operation for step in proof if not step.call.synthetic)
+    return violated(_WANTED, measured, shown, premises=changes)
 
 
 def _reduced(steps: list[Step], budget: Budget) -> list[Step]:
     """Remove read-only calls and make other calls indeterminate while the history stays invalid."""
-    for step in list(steps):
+    for step in [each for each in steps if each.call.certain]:
         position = steps.index(step)
         smaller = steps[:position] + _weakened(step) + steps[position + 1 :]
         try:
@@ -196,7 +197,8 @@ def _reduced(steps: list[Step], budget: Budget) -> list[Step]:
 
 
 def _weakened(step: Step) -> list[Step]:
-    if step.model.pure(step.call) or not step.call.certain:
+    """A change is never removed, because a read of its value would then seem to be invalid."""
+    if step.model.pure(step.call):
         return []
     maybe = replace(step.call, certain=False, answered=False, value=None, end=NEVER)
     return [replace(step, call=maybe)]

@@ -203,7 +203,8 @@ def counter_total(history: History, *, options: Mapping[str, Any], budget: Budge
             measured = f"a read returned {value_text(read.value)}, which no choice among the "
             measured += "concurrent and unknown changes adds up to"
             lines = [describe(read), *tally.sums(read)]
-            return violated(wanted, measured, [read], lines, against=tally.first_acknowledged(read))
+            first, begun = tally.first_acknowledged(read), tally.begun_by(read)
+            return violated(wanted, measured, [read], lines, against=first, premises=begun)
         conclusive += tally.counted(read)
     if counting and not conclusive:
         return inconclusive(wanted, "no read followed an acknowledged change")
@@ -231,7 +232,8 @@ def _check_without_initial(
             measured = (
                 f"reads returned {seen}: the changes between them cannot explain the difference"
             )
-            return violated(wanted, measured, conclusive, [describe(read) for read in conclusive])
+            lines, begun = [describe(read) for read in conclusive], changes.get(name, ())
+            return violated(wanted, measured, conclusive, lines, premises=begun)
     return inconclusive(wanted, "no change of the counter was acknowledged")
 
 
@@ -269,8 +271,18 @@ def _miscounted(
     seen = value_text(read.value)
     measured = f"a read returned {seen}, but {possible} was possible"
     lines = [describe(read), *tally.sums(read)]
-    first = tally.first_acknowledged(read)
-    return violated(wanted, measured, [read], lines, against=first, low=low, high=high, seen=seen)
+    first, begun = tally.first_acknowledged(read), tally.begun_by(read)
+    return violated(
+        wanted,
+        measured,
+        [read],
+        lines,
+        against=first,
+        premises=begun,
+        low=low,
+        high=high,
+        seen=seen,
+    )
 
 
 def _returns_sum(operation: Operation) -> bool:

@@ -47,18 +47,19 @@ def violated(
     cycle: Sequence[Dependency] = (),
     against: Operation | None = None,
     mark: str = IMPOSSIBLE,
+    premises: Iterable[Operation] = (),
     symptom: str = "",
     **data: Any,
 ) -> Verdict:
     """Return a failed verdict whose evidence is, by default, one line per operation.
 
-    `culprits`, `cycle`, `against` and `mark` go into the structured counterexample.
+    `culprits`, `cycle`, `against`, `mark` and `premises` go into the structured counterexample.
     """
     proof = list(operations)
     lines = describe_all(proof) if evidence is None else list(evidence)
     lines = truncate_evidence(lines)
     data["operations"] = sorted({operation.index for operation in proof})
-    data["evidence"] = counterexample_data(proof, culprits, cycle, against, mark)
+    data["evidence"] = counterexample_data(proof, culprits, cycle, against, mark, premises)
     return Verdict(
         Result.FAILED, measured, wanted=wanted, evidence=lines, data=data, symptom=symptom
     )

@@ -21,7 +21,7 @@ def evidence(name: str, *operations: Operation) -> dict[str, Any]:
     verdict = HISTORY_CHECKS[name](history(*operations), options={}, budget=Budget())
     assert verdict.result is Result.FAILED
     found: dict[str, Any] = json.loads(json.dumps(verdict.data["evidence"]))
-    assert set(found) == {"kind", "operations", "edges", "against", "mark", "omitted"}
+    assert set(found) == {"kind", "operations", "edges", "against", "mark", "omitted", "premises"}
     assert all(set(bar) == BAR for bar in found["operations"])
     if not found["omitted"]:
         assert sorted(bar["id"] for bar in found["operations"]) == verdict.data["operations"]

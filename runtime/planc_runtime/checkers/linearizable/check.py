@@ -126,6 +126,7 @@ def _failure(model: Model, found: Violation, history: History) -> Verdict:
         [call.operation for call in found.calls if not call.synthetic],
         culprits=None if found.culprit is None else {found.culprit.operation.index},
         against=None if against is None or against.synthetic else against.operation,
+        premises=(call.operation for call in found.premises if not call.synthetic),
         symptom=found.symptom,
     )
 

@@ -48,9 +48,10 @@ def earliest_violation(
         is_register = isinstance(model, Register)
         if first in found.calls and not is_register:
             found = replace(found, culprit=first)
-        elif earliest := violation_in([*known, *later]) or violation_in(known):
-            # What has "never" left a queue by then may still leave it.
-            scope = "" if is_register else f" (in the history up to {seconds(first.end[0])} s)"
+        elif earliest := (with_later := violation_in([*known, *later])) or violation_in(known):
+            # What has "never" left a queue by then may still leave it. So may a value be written.
+            is_final = is_register and (with_later or earliest.unwritten is None)
+            scope = "" if is_final else f" (in the history up to {seconds(first.end[0])} s)"
             proof, first = _as_recorded(earliest.calls, calls), _last_answer(model, earliest)
             found = replace(earliest, reason=earliest.reason + scope, calls=proof, culprit=first)
     if found.culprit not in found.calls:

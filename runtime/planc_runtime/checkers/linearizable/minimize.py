@@ -90,7 +90,7 @@ def _explained(model: Model, remaining: Sequence[Call], suffix: str = "") -> Vio
         f"s{suffix}"
     )
     proof = [call for call in remaining if call.answered or isinstance(model, Register)]
-    return Violation(reason, proof, culprit)
+    return Violation(reason, proof, culprit, premises=remaining)
 
 
 def weaken(call: Call) -> Call:

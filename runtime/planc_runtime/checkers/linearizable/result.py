@@ -24,6 +24,8 @@ class Violation:
     """The call that most directly contradicts the culprit, such as an earlier acknowledged
     write.
     """
+    premises: Sequence[Call] = ()
+    """The calls that the proof needs only as changes which may have taken effect."""
     symptom: str = ""
     unwritten: Hashable = None
     """The observed value, if the violation is that no call can have written it."""

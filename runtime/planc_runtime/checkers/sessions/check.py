@@ -179,4 +179,10 @@ def _stale_read(wanted: str, access: Access, demand: Requirement) -> Verdict:
     proof += [access.version] if access.version is not None else []
     newer = f"{value_text(read.key)} = {value_text(version.args[-1])}"
     measured = f"client {read.process} {action(read)} although {_WHY[wanted].format(newer)}"
-    return violated(wanted, measured, proof, culprits={read.index}, against=version)
+    # If the two writes overlap, only what a session has seen of the key shows their order.
+    key = canonical(read.key)
+    seen = (each.operation for name, each in demand.source.accesses if name == key)
+    premises = () if access.version is None or precedes(access.version, version) else seen
+    return violated(
+        wanted, measured, proof, culprits={read.index}, against=version, premises=premises
+    )

@@ -85,11 +85,19 @@ def cycle_violation(
     return violated(
         level.name, measured, [txns[number].operation for number in numbers], lines,
         cycle=list(_cycle_dependencies(cycle, txns, found.keys, why)),
+        premises=[txns[number].operation for number in _order_readers(cycle, found.keys)],
         anomaly=full, anomalies=[full], also=common_name, symptom=name,
         rules_out=violated_levels(
             "fractured-read" if common_name == "fractured read" else name, order
         ),
     )  # fmt: skip
+
+
+def _order_readers(cycle: Sequence[Edge], keys: Sequence[Key]) -> Iterator[int]:
+    """Yield the longest read of each list of a cycle, which shows the order of its appends."""
+    for key in (keys[edge.key] for edge in cycle if edge.kind in (Kind.WW, Kind.RW)):
+        if key.is_list and key.reads:
+            yield max((len(key.listed(found)), number) for number, found in key.reads)[1]
 
 
 def version_order_violation(level: Level, excerpt: Subhistory, budget: Budget) -> Verdict:

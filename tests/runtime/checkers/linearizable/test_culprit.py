@@ -141,7 +141,8 @@ def test_the_rest_is_linearizable_and_the_explanation_is_true(
         proof = [_as_seen_by(culprit, each) for each in proof]
     reads = [each for each in proof if each.f == "read" and _in_order(proof, each)]
     assert _in_order(proof, culprit) or len(proof) == 1
-    assert not reads or culprit in reads
+    # A later `cas` can be the first wrong answer, although a read is part of the proof.
+    assert not reads or culprit in reads or culprit.f == "cas"
     _check_accusation(verdict.measured, culprit, proof)
 
 

@@ -147,6 +147,7 @@ class Block:
     """Two calls whose required order, which is the order of the pair, contradicts real time."""
     links: list[Call] = field(default_factory=list)
     """The writes that link the clusters."""
+    is_cycle: bool = False
 
     def add(self, calls: Iterable[Call]) -> None:
         """Append calls that may be in any order among themselves, after all calls added so far."""
@@ -203,7 +204,7 @@ def _cas_cycle(
     call: Call, readers: dict[Hashable, list[Call]], successors: dict[Hashable, Call]
 ) -> Block:
     """Return a block for a cycle of cas calls, each of which expected another's new value."""
-    block = Block(call.args[0], links=[call])
+    block = Block(call.args[0], links=[call], is_cycle=True)
     while (following := successors.get(written_value(block.links[-1]))) is not None:
         if any(following is link for link in block.links):
             break
@@ -237,12 +238,14 @@ def _check_blocks(key: str, blocks: Sequence[Block], budget: Budget) -> CheckRes
 def _misplaced(key: str, block: Block, before: Call, after: Call) -> Violation:
     """Explain two calls of one block: `before` must come first, but started after `after` ended."""
     between = [link for link in block.links if link not in (before, after)]
-    if block.first is None:
+    if block.is_cycle:
         reason = (
             f"these cas calls on {key} form a cycle: each found a value that only another one wrote"
+            if before is not after
+            else f"a cas found {key} = {value_text(block.value)}, which only that same cas wrote"
         )
         return Violation(reason, block.links)
-    if len(block.links) <= 1:
+    if before.f == "write" and len(block.links) == 1:
         reason = f"{key} = {value_text(written_value(before))} was read before its write began"
         return Violation(reason, [before, after])
     reason = f"the cas calls on {key} require an order that real time contradicts"
