@@ -1,8 +1,8 @@
 """The rule that a line which could not be read causes no diagnostics on other lines.
 
-Such a line may declare, start or use anything. In a scenario, that matters only to that scenario.
-Anywhere else, it matters to the whole file and to each file that uses it. Likewise, an error in
-a part of a line, such as an unknown name, is the only error of all that contains that part.
+Such a line may declare, start or use anything, so the analysis of its declaration is not shown.
+Other declarations know that it is incomplete. Likewise, an error in a part of a line, such as an
+unknown name, is the only error of all that contains that part.
 """
 
 from __future__ import annotations
@@ -26,11 +26,7 @@ def without_follow_on_errors(project: Project, found: Iterable[Diagnostic]) -> l
         file = project.files.get(diagnostic.span.path)
         if file is None or diagnostic in file.diagnostics:
             return False
-        return any(
-            not isinstance(declaration, n.Scenario) or _is_in(diagnostic.span, declaration.span)
-            for each in (file, *file.reach())
-            for declaration in broken[each.path]
-        )
+        return any(_is_in(diagnostic.span, each.span) for each in broken[file.path])
 
     kept = [each for each in found if not may_follow(each)]
     errors = defaultdict[tuple[str, int], list[Span]](list)
@@ -57,4 +53,4 @@ def _broken_declarations(file: SourceTree) -> list[n.Node]:
 
 
 def _is_in(inner: Span, outer: Span) -> bool:
-    return inner.path == outer.path and outer.start <= inner.start <= outer.end
+    return outer.start <= inner.start <= outer.end

@@ -59,7 +59,8 @@ class _ScenarioChecker:
         self.body = body
         self.needed = dependencies_of(m.references(scenario), resolver.names.registry)
         self.items = [*m.walk(scenario), *(i for each in self.faults() for i in m.walk(each))]
-        self.has_errors = self.problems.has_errors_in(each.span for each in (node, *self.needed))
+        spans = (each.span for each in (node, *self.needed))
+        self.has_errors = file.incomplete or self.problems.has_errors_in(spans)
         """The model then lacks a line, so no check may conclude anything from what is absent."""
 
     def faults(self) -> list[m.Declaration]:
@@ -132,7 +133,7 @@ class _ScenarioChecker:
         if len(known) == 1 and isinstance(model := known[0].model, m.Cluster):
             started = dependencies_of([model.key], self.resolver.names.registry)
             return [each for each in started if isinstance(each, m.Cluster)]
-        if not self.file.incomplete and not self.has_errors:
+        if not self.has_errors:
             names = ", ".join(f"`{symbol.name}`" for symbol in known)
             self.problems.report(
                 "which-cluster",
