@@ -147,12 +147,10 @@ def test_the_healthy_service_passes(tmp_path, product):
 
     assert summary.verdict == "passed"
     assert summary.expectations[-1].data["trials_left"] == 0
-    # A server may abort one of two overlapping creations, which is an advisory.
-    printed = (each for each in summary.remarks if not summary.is_routine(each))
-    [note] = (each for each in printed if product == "sqlite" or "api.create" not in each)
+    [note] = (each for each in summary.remarks if not summary.is_routine(each))
     assert note.startswith("api.book kept lowering shows.seats")
     data = summary.expectations[-1].data
-    harmless = {"no difference"} if product == "sqlite" else {"no difference", "advisory"}
+    harmless = {"no difference", "excused"}
     assert sum(each["result"] in harmless for each in data["trial_list"]) == data["trials"]
 
 

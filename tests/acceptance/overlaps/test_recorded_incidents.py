@@ -69,7 +69,7 @@ def test_a_healthy_service_passes_although_a_crash_ends_its_sessions(on_postgres
     assert summary.verdict == "passed"
     assert set(summary.expectations[-1].data["writes"].values()) == {"tested"}
     assert any("only some writes met `crash postgres`" in each for each in summary.remarks)
-    assert "9 under an incident" in summary.expectations[-1].measured
+    assert "7 under an incident" in summary.expectations[-1].measured
 
 
 @pytest.mark.parametrize(

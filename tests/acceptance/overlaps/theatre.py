@@ -78,7 +78,12 @@ def login(sql):
 def create(sql, title):
     if sql("select id from shows where title = ?", title):
         raise Refused(409)
-    [[show]] = sql("insert into shows (title, seats) values (?, 50) returning id", title)
+    try:
+        [[show]] = sql("insert into shows (title, seats) values (?, 50) returning id", title)
+    except Exception:
+        if BUGGY:
+            raise
+        raise Refused(409) from None  # A server aborts one of two overlapping creations.
     sql("insert into prices (show_id, cents) values (?, 900)", show)
     return show
 

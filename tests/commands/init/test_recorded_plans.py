@@ -69,6 +69,9 @@ class InProcess:
         changed = (name for name in new if old[name] != new[name] and name != "serials")
         return frozenset(Touch(name, "", "") for name in changed)
 
+    def bookkeeping(self, before, after, shown):
+        return {touch.table for touch in self.effect(before, after)} & {"views"}
+
     def await_effect(self, before, effect):
         return effect <= self.effect(before, self.save())
 
@@ -596,6 +599,7 @@ def test_the_job_of_a_write_is_not_taken_for_the_effect_of_a_read():
     plan, _ = replayed_plan(person.exchanges, BusyShop())
 
     assert plan.replayed.requests[1].effect == {Touch("views", "", "")}
+    assert re.search(r'allow bookkeeping by \S+ in "views"', plan.text('use "start.plan"'))
 
 
 @pytest.mark.parametrize(("delay", "lines"), [(7.0, 1), (0.3, 0)])
