@@ -127,6 +127,7 @@ class PlanLexer(RegexLexer):
                 _groups(Keyword, Whitespace, Keyword),
             ),
             (_anywhere("constants"), Keyword.Constant),
+            (r"\b(?:starts|ends)[ \t]+with\b", Operator.Word),
             (_anywhere("operators"), Operator.Word),
             (r"(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)\b|SIG[A-Z]+\d*\b", Name.Constant),
             (_mid_line("faults"), Keyword.Pseudo),
@@ -134,7 +135,7 @@ class PlanLexer(RegexLexer):
             (r"[A-Za-z_]\w*(?=\()", Name.Function),
             (r"(?<=\.)[A-Za-z_]\w*", Name.Attribute),
             (r"[A-Za-z_]\w*", Name),
-            (r"->|\.\.|\+/-|==|!=|<=|>=|[<>+*/=|-]", Operator),
+            (r"->|\.\.|\+/-|==|!=|<=|>=|[<>+*/%=|-]", Operator),
             (r"[{}()\[\],;:.]", Punctuation),
         ],
         "text": [

@@ -6,20 +6,24 @@ from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.comparison_type_checks import report_nothing
 from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.loop_resolver import comprehension
+from planc.analysis.method_resolver import method_call
 from planc.analysis.name_hints import write_instead
 from planc.analysis.name_resolution import report_operation
+from planc.analysis.named_arguments import by_position, with_gaps_as_none
 from planc.analysis.node_types import NODE_TYPES, aggregated, is_per_node, observed_type
-from planc.analysis.operator_type_rules import check_pattern, is_default
+from planc.analysis.operator_type_rules import ARITHMETIC, check_pattern, condition, is_default
 from planc.analysis.port_checks import check_published_port
 from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scenario_dependencies import OTHERS
 from planc.analysis.schema_file_loader import schema_file
 from planc.analysis.scope import Scope
-from planc.analysis.type_compatibility import describe_type, fits
+from planc.analysis.type_compatibility import COMPUTABLE, describe_type, fits
 from planc.diagnostics import Severity
 from planc.model.expressions import ITEM_FUNCTIONS
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc.syntax.traversal import with_fields
 from planc.vocabulary import FUNCTIONS
 from planc.vocabulary.functions import COOKIE, SCHEMA_FILE, FunctionDefinition
 
@@ -29,18 +33,28 @@ _REQUIRED_ROLES = {
     "followers": ("follower", "leader"),
 }
 _FUNCTIONS_ALLOWING_BY = ("leaders", "followers", "leader")
-_KEEPING_NODES = ("first", "last", "sorted", "distinct")
+_KEEPING_NODES = ("first", "last", "sorted", "distinct", "reversed")
 _FUNCTIONS_WITH_PORT = ("endpoint", "url")
-_FUNCTIONS_WITH_OPTIONAL_END = (*_FUNCTIONS_WITH_PORT, "today")
-_OTHER_NAMES = {"length": "count", "size": "count", "unique": "distinct", "uuid": "unique_number"}
+_OF_RANGES = ("count", "len", "min", "max", "list")
+_OF_ANY_ITEMS = ("sorted", "reversed", "enumerate", "zip")
+"""The functions that also go through the characters of a string, or the names of a record."""
+_OTHER_NAMES = {
+    "length": "count", "size": "count", "unique": "distinct", "uuid": "unique_number",
+    "next": "first", "tuple": "list",
+}  # fmt: skip
 """The functions of other languages, each with its name here."""
 _OTHER_FORMS = {
-    "abs": "test a distance with a spread, as in `x in 3 +/- 2`",
+    "set": "`sorted(distinct(x))` gives each item once, in an order that `==` can compare",
+    "map": "write a comprehension, as in `[int(x) for x in rows]`",
+    "filter": "write a comprehension, as in `[x for x in rows if x > 0]`",
+    "pow": "write `x ** y`",
+    "divmod": "write `[x // y, x % y]`",
+    "isinstance": 'check a type with `expect x matches schema { type: "string" }`',
     "now": "a result has its `latency`, and `eventually within 5s` sets a deadline",
     "random": "`unique_number()` gives a new number, and `wait 1s..3s` waits for a random time",
     "requests": "the requests of a mock are a field, as in `count(billing.requests)`",
-    "startswith": 'match the start of a string, as in `name matches "^abc"`',
-    "endswith": 'match the end of a string, as in `name matches "abc$"`',
+    "startswith": 'write `name starts with "abc"`',
+    "endswith": 'write `name ends with "abc"`',
 }
 
 
@@ -53,9 +67,17 @@ class FunctionResolver:
         """Resolve `f(x, ...)`."""
         name = node.function.id if isinstance(node.function, n.Name) else ""
         word = FUNCTIONS.get(name)
+        if isinstance(function := node.function, n.Attribute) and not (
+            report_operation(self.problems, function, scope)
+        ):
+            return method_call(self.resolver, node, function, scope)
         if word is None:
             self.unknown(node, scope)
             return self.resolver.placeholder(node.span)
+        placed = by_position(self.problems, name, node.arguments, word.names, word.optional)
+        if placed is None:
+            return self.resolver.placeholder(node.span)
+        node = with_fields(node, arguments=with_gaps_as_none(placed, node))
         if not self.arity(node, word):
             return self.resolver.placeholder(node.span)
         if name == SCHEMA_FILE:
@@ -63,6 +85,8 @@ class FunctionResolver:
         if name in ITEM_FUNCTIONS and node.by is None and _is_condition(node.arguments[0]):
             return self.of_items(node, word, scope)
         arguments = self.arguments(node, word, scope)
+        if name == "count":
+            self.check_counted(arguments[0])
         if name == "captures":
             check_pattern(self.resolver, arguments[1], node.arguments[1])
         if name == COOKIE and not (
@@ -88,25 +112,31 @@ class FunctionResolver:
     def of_items(self, node: n.Call, word: FunctionDefinition, scope: Scope) -> m.Expression:
         """Resolve `all(rows.id > 0)`, or the same with `any` or `count`."""
         inner = Scope(scope.file, outer=scope, is_per_item=True)
-        condition = self.resolver.analyse(node.arguments[0], inner)
-        if isinstance(condition, m.Constant) and condition.type == "bool":
+        tested = condition(self.resolver, node.arguments[0], inner, "the argument")
+        if isinstance(tested, m.Constant) and tested.type == "bool":
             message = f"the condition in `{word.name}` names no list"
             help = f'name a list in it, as in `{word.name}(rows.state == "paid")`'
-            self.problems.report("wrong-type", condition.span, message, help=help)
-        return m.Apply(
-            span=node.span, type=word.returns, function=word.name, arguments=(condition,)
-        )
+            self.problems.report("wrong-type", tested.span, message, help=help)
+        return m.Apply(span=node.span, type=word.returns, function=word.name, arguments=(tested,))
+
+    def check_counted(self, counted: m.Expression) -> None:
+        """Refuse `count(x > 1 for x in xs)`, which reads as the number of true conditions."""
+        if isinstance(counted, m.Comprehension) and counted.item.type == "bool":
+            self.problems.report(
+                "wrong-type",
+                counted.span,
+                "`count` would count the false conditions too",
+                help="write `sum` in place of `count` for the true ones, or `len` for all",
+            )
 
     def unknown(self, node: n.Call, scope: Scope) -> None:
-        function = node.function
-        symbol = scope.file.find(function.id) if isinstance(function, n.Name) else None
+        if not isinstance(function := node.function, n.Name):
+            return
+        symbol = scope.file.find(word := function.id)
         if symbol is not None and symbol.kind == "fault":
             self.resolver.names.reference(symbol, node.span)
             return
-        if isinstance(function, n.Attribute) and report_operation(self.problems, function, scope):
-            return
-        word = function.id if isinstance(function, n.Name) else function.name
-        if isinstance(function, n.Name) and word in _OTHER_NAMES:
+        if word in _OTHER_NAMES:
             self.problems.report(
                 "unknown-function",
                 function.span,
@@ -120,7 +150,7 @@ class FunctionResolver:
             function.span,
             f"there is no function `{word}`",
             word,
-            FUNCTIONS,
+            () if word in _OTHER_FORMS else FUNCTIONS,
             help=self.alternative(word),
         )
 
@@ -135,19 +165,20 @@ class FunctionResolver:
                 "functions"
             )
         return (
-            "docs/reference/expressions.md lists the functions; a scenario can call your own, as "
-            'in `let x = python "module:name"(...)`'
+            "docs/reference/functions.md lists the functions; a scenario can call your own, as "
+            'in `python "module:name"(...)`'
         )
 
     def arity(self, node: n.Call, word: FunctionDefinition) -> bool:
         given, wanted = len(node.arguments), len(word.parameters)
-        least = wanted - 1 if word.name in _FUNCTIONS_WITH_OPTIONAL_END else wanted
+        least = wanted - word.optional
         if least <= given <= wanted or (word.variadic and given > wanted):
             return True
         self.problems.report(
             "wrong-arity",
             node.span,
             f"`{word.name}` takes {wanted} argument{'s' * (wanted != 1)}, not {given}",
+            help=f"write `{word.usage}`",
         )
         return False
 
@@ -160,7 +191,7 @@ class FunctionResolver:
             if word.name in _FUNCTIONS_WITH_PORT and position == 1:
                 resolved.append(self.port(argument, resolved[0], scope))
                 continue
-            found = self.resolver.analyse(argument, scope)
+            found = self.argument(argument, word, want, scope)
             found = aggregated(word.name, found) if len(node.arguments) == 1 else found
             has_address = word.name in _FUNCTIONS_WITH_PORT and found.type == "mock"
             if not fits(found.type, want) and not has_address:
@@ -170,6 +201,22 @@ class FunctionResolver:
                 report_nothing(self.resolver, argument, scope)
             resolved.append(found)
         return tuple(resolved)
+
+    def argument(
+        self, node: n.Expr, word: FunctionDefinition, want: str, scope: Scope
+    ) -> m.Expression:
+        """Resolve an argument. For a list, a range gives its numbers and a record its names."""
+        if word.name in ("all", "any") and isinstance(node, n.Comprehension) and node.key is None:
+            return comprehension(self.resolver, node, scope, of_conditions=True)
+        found = self.resolver.analyse(node, scope)
+        if self.resolver.names.is_range(found, scope):
+            is_listed = fits(found.type, "number") and (want == "list" or word.name in _OF_RANGES)
+        else:
+            has_items = found.type in ("record", "text")
+            is_listed = has_items and want == "list" and word.name in _OF_ANY_ITEMS
+        if is_listed:
+            return m.Apply(span=node.span, type="list", function="list", arguments=(found,))
+        return found
 
     def port(self, node: n.Expr, target: m.Expression, scope: Scope) -> m.Expression:
         """Resolve a port name, which is not a variable. Check it if the cluster is known."""
@@ -240,6 +287,8 @@ class FunctionResolver:
         if word.name in ("min", "max") and len(arguments) > 1:
             kinds = {argument.type for argument in arguments}
             return kinds.pop() if len(kinds) == 1 else "any"
+        if word.name in ("abs", "round") and arguments[0].type in COMPUTABLE:
+            return arguments[0].type
         if word.name in _KEEPING_NODES and arguments[0].type in NODE_TYPES:
             return "nodes"
         if is_per_node(word.name):
@@ -356,7 +405,9 @@ def _is_condition(node: n.Expr) -> bool:
         case n.Binary(op="or"):
             return not is_default(node.right)
         case n.Binary(op=op) | n.Unary(op=op):
-            return op not in ("+", "-", "*", "/")
+            return op not in ARITHMETIC
+        case n.Chain():
+            return True
     return False
 
 

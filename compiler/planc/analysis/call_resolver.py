@@ -15,8 +15,9 @@ from planc.analysis.hidden_field_checks import FieldScope
 from planc.analysis.http_methods import is_http_method
 from planc.analysis.implied_declarations import home_of
 from planc.analysis.member_access_resolver import HTTP_STATUS
+from planc.analysis.named_arguments import arity_problem
 from planc.analysis.operator_type_rules import check_pattern
-from planc.analysis.parameter_defaults import arity_problem, with_defaults
+from planc.analysis.parameter_defaults import call_arguments
 from planc.analysis.port_checks import check_published_port
 from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
@@ -150,15 +151,15 @@ class CallResolver:
     # --- clients --------------------------------------------------------------------------------
 
     def client_call(self, node: n.ClientCall, scope: Scope) -> m.ClientCall | None:
-        arguments = tuple(self.resolver.analyse(each, scope) for each in node.arguments)
         on = self.resolver.functions.nodes(node.on, scope) if node.on else None
         reference = self.resolver.names.declared(node.client, scope, "client")
         client = self.resolver.names.model(reference.key) if reference else None
+        operation = client.operation(node.operation.id) if isinstance(client, m.Client) else None
+        declared = (operation.parameters, operation.defaults) if operation else (None, ())
+        arguments = call_arguments(self.resolver, node, *declared, scope)
         if reference is None or not isinstance(client, m.Client):
             return None
-        self.check_operation(client, node.operation, len(node.arguments))
-        if operation := client.operation(node.operation.id):
-            arguments = with_defaults(arguments, len(operation.parameters), operation.defaults)
+        self.check_operation(client, node.operation, len(arguments))
         if on is not None:
             self.check_client_port(client, self.resolver.names.services(on), node.client.span)
         return m.ClientCall(

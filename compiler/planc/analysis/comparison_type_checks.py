@@ -94,4 +94,5 @@ def _inferred_type(node: n.Expr, resolved: m.Expression, scope: Scope) -> str:
 
 
 def _compatible(left: str, right: str) -> bool:
-    return "none" in (left, right) or fits(left, right) or fits(right, left)
+    are_numbers = {left, right} == {"number", "percent"}
+    return are_numbers or "none" in (left, right) or fits(left, right) or fits(right, left)

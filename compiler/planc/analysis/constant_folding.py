@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Callable
 from typing import Any
 
 from planc import model as m
@@ -12,11 +13,23 @@ LARGEST = 2**63
 """The largest accepted magnitude, which is about that of a 64-bit integer. More is a typing
 error.
 """
-_ARITHMETIC = {
+
+
+def _power(base: float, exponent: float) -> Any:
+    # A float overflows at once, whereas a whole number would take all the memory first.
+    if isinstance(float(base) ** exponent, complex):
+        raise ArithmeticError("**")
+    return decimals.power(base, exponent)
+
+
+_ARITHMETIC: dict[str, Callable[[Any, Any], Any]] = {
     "+": decimals.add,
     "-": decimals.subtract,
     "*": decimals.multiply,
     "/": decimals.divide,
+    "//": decimals.floor_divide,
+    "%": decimals.remainder,
+    "**": _power,
 }
 
 

@@ -13,6 +13,8 @@ from planc.analysis import (
 from planc.analysis.builtin_function_resolver import FunctionResolver
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.hidden_field_checks import check_hidden_field
+from planc.analysis.loop_resolver import comprehension
+from planc.analysis.method_resolver import slice_of
 from planc.analysis.node_types import NODE_TYPES, list_type
 from planc.analysis.python_module_checks import PythonModules
 from planc.analysis.resolver_base import ResolverBase
@@ -87,6 +89,19 @@ class ExpressionResolver(ResolverBase):
                 return operator_type_rules.unary(self, node, scope)
             case n.Binary():
                 return operator_type_rules.binary(self, node, scope)
+            case n.Chain():
+                return operator_type_rules.chain(self, node, scope)
+            case n.Slice():
+                return slice_of(self, node, scope)
+            case n.Comprehension():
+                return comprehension(self, node, scope)
+            case n.PythonCall():
+                return self.python(node, scope)
+            case n.NamedArgument(name=name):
+                message = f"this call takes its arguments by position, so `{name}` names none"
+                help = "write the values alone, in the order of the parameters"
+                self.problems.report("wrong-arity", span, message, help=help)
+                return self.placeholder(span)
             case n.Conditional():
                 return operator_type_rules.conditional(self, node, scope)
             case n.Measure():
@@ -99,6 +114,18 @@ class ExpressionResolver(ResolverBase):
         from planc.analysis.known_values import folded
 
         return folded(self.names, value)
+
+    def python(self, node: n.PythonCall, scope: Scope) -> m.Expression:
+        """Resolve a call of user code, which only a statement can wait for."""
+        from planc.analysis.call_resolver import CallResolver  # It resolves expressions in turn.
+
+        if not any(each.statements for each in scope.chain()):
+            message = "`python` can give a value only to a statement of a scenario or of `steps`"
+            help = "compute the value there, and pass it to the operation as an argument"
+            self.problems.report("not-constant", node.span, message, help=help)
+            return self.placeholder(node.span)
+        call = CallResolver(self).python(node, scope)
+        return m.PythonValue(span=node.span, type="any", call=call)
 
     def literal(self, node: n.Expr, type_name: str, value: float, written: str) -> m.Expression:
         if not constant_folding.is_sane(value):

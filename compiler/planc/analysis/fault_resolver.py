@@ -7,6 +7,7 @@ from planc.analysis import constant_folding
 from planc.analysis.changing_values import taken_parameters
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.fault_parameter_inference import accepts_mock, parameter_types
+from planc.analysis.named_arguments import by_position, value_of
 from planc.analysis.scenario_dependencies import has_sides
 from planc.analysis.scope import Scope
 from planc.analysis.statement_placement_rules import StatementContext
@@ -17,7 +18,7 @@ from planc.diagnostics import Diagnostic, did_you_mean, nearest
 from planc.model.blocks import outside_timelines
 from planc.model.fault_targets import CLIENTS, is_clients
 from planc.syntax import nodes as n
-from planc.syntax.traversal import walk
+from planc.syntax.traversal import walk, with_fields
 from planc.vocabulary import FAULTS
 from planc.vocabulary.faults import FaultDefinition
 from planc_vocabulary.faults import (
@@ -352,7 +353,13 @@ class FaultResolver:
         symbol = self.resolver.names.symbol(node.name, scope, "fault")
         if symbol is not None and len(node.arguments) > 1 and _may_have_sides(symbol.node):
             scope = scope.with_sides()
-        arguments = tuple(self.resolver.analyse(each, scope) for each in node.arguments)
+        if symbol is not None and isinstance(symbol.node, n.FaultDeclaration):
+            parameters = [each.id for each in symbol.node.parameters]
+            placed = by_position(self.problems, symbol.name, node.arguments, parameters)
+            if placed is None:
+                return None
+            node = with_fields(node, arguments=placed)
+        arguments = tuple(self.resolver.analyse(value_of(each), scope) for each in node.arguments)
         if symbol is None:
             return None
         if symbol.kind != "fault":

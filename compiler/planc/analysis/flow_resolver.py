@@ -10,9 +10,10 @@ from planc.analysis.call_resolver import with_words
 from planc.analysis.flow_result_uses import OUTCOME_FIELDS, result_use
 from planc.analysis.hidden_field_checks import FieldScope
 from planc.analysis.known_bug_resolver import with_mark
-from planc.analysis.loop_resolver import loop_values
+from planc.analysis.loop_resolver import check_unpacking, loop_names, loop_values
+from planc.analysis.named_arguments import arity_problem
 from planc.analysis.operator_type_rules import condition
-from planc.analysis.parameter_defaults import arity_problem, defaults_of, with_defaults
+from planc.analysis.parameter_defaults import call_arguments, defaults_of
 from planc.analysis.scope import Local, Means, Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
@@ -102,6 +103,7 @@ def _block(flow: _Flow, node: n.FlowBlock, outer: Scope) -> m.FlowBlock:
             return m.FlowWhen(span=span, condition=holds, body=body, otherwise=otherwise)
         case n.FlowFor():
             values = loop_values(resolver, node.values, outer)
+            check_unpacking(resolver, node.name, values)
             return m.FlowFor(span=span, name=node.name.id, values=values, body=body)
         case n.FlowRepeat():
             times = resolver.amount(
@@ -120,7 +122,7 @@ def _define(client: SettingsBlock, name: n.Name, scope: Scope, means: Means = "w
         if earlier.means == means == "word":
             help += f", or update it with `set {name.id} = ...`"
         client.problems.report("duplicate-name", name.span, message, first=earlier.span, help=help)
-    scope.names[name.id] = Local(means, "any", name.span)
+    scope.names |= loop_names(name, Local(means, "any", name.span))
 
 
 def _check_update(client: SettingsBlock, name: n.Name, scope: Scope) -> None:
@@ -136,18 +138,18 @@ def _check_update(client: SettingsBlock, name: n.Name, scope: Scope) -> None:
 
 def _call(flow: _Flow, node: n.FlowCall, scope: Scope) -> m.FlowCall:
     client, resolver = flow.client, flow.client.resolver
-    arguments = tuple(resolver.analyse(each, scope) for each in node.arguments)
-    for line in client.every(n.Operation):
-        if line.name.id == node.operation.id:
-            defaults = defaults_of(resolver, line, scope)
-            arguments = with_defaults(arguments, len(line.parameters), defaults)
+    line = next((e for e in client.every(n.Operation) if e.name == node.operation), None)
+    parameters = [each.id for each in line.parameters] if line else None
+    defaults = defaults_of(resolver, line, scope) if line else ()
+    arguments = call_arguments(resolver, node, parameters, defaults, scope)
     fields: tuple[str, ...] = ()
     accepts: AcceptedErrors = "none"
     if node.name is not None:
         has_value = flow.has_value(node)
         fields, accepts = result_use(flow.node, node.name, flow.protocol, has_returns=has_value)
     reads_response = accepts != "none" or bool(set(fields) - {VALUE_FIELD})
-    _check_operation(flow, node, needs_value=flow.protocol.answers and not reads_response)
+    needs_value = flow.protocol.answers and not reads_response
+    _check_operation(flow, node, len(arguments), needs_value=needs_value)
     every = _duration(client, node.every, scope, "the interval")
     within = _duration(client, node.within, scope, "the deadline")
     if node.name is not None:
@@ -222,7 +224,7 @@ def _duration(client: SettingsBlock, node: n.Expr | None, scope: Scope, what: st
     return client.resolver.number(node, scope, "duration", what, positive=True)
 
 
-def _check_operation(flow: _Flow, node: n.FlowCall, *, needs_value: bool) -> None:
+def _check_operation(flow: _Flow, node: n.FlowCall, given: int, *, needs_value: bool) -> None:
     client = flow.client
     name, report = node.operation, client.problems.report
     lines = {line.name.id: line for line in client.every(n.Operation)}
@@ -236,9 +238,7 @@ def _check_operation(flow: _Flow, node: n.FlowCall, *, needs_value: bool) -> Non
     elif isinstance(line.action, n.Flow):
         message = f"`{name.id}` is a flow, and a flow cannot call a flow"
         report("bad-flow", name.span, message, help=f"write the steps of `{name.id}` here")
-    elif problem := arity_problem(
-        name.id, len(line.parameters), len(line.defaults), len(node.arguments)
-    ):
+    elif problem := arity_problem(name.id, len(line.parameters), len(line.defaults), given):
         report(
             "wrong-arity",
             name.span,

@@ -54,6 +54,15 @@ class NameResolver:
 
     def name(self, node: n.Name, scope: Scope) -> m.Expression:
         local = scope.find(node.id)
+        if local is not None and (whole := local.part_of):
+            return m.Unpacked(
+                span=node.span,
+                type=local.type,
+                value=self.name(n.Name(node.span, whole.id), scope),
+                position=max(at for at, each in enumerate(whole.parts) if each.id == node.id),
+                count=len(whole.parts),
+                written=node.id,
+            )
         if local is not None and local.field_of:
             return m.Member(
                 span=node.span,
@@ -282,6 +291,11 @@ class NameResolver:
 
     def _model_of(self, symbol: Symbol) -> m.Declaration | None:
         return self.unfinished.get((symbol.key, self.problems.open_declarations)) or symbol.model
+
+    def is_range(self, value: m.Expression, scope: Scope) -> bool:
+        """Return whether a value is a range, which has the type of its ends."""
+        local = scope.find(value.name) if isinstance(value, m.Reference) else None
+        return isinstance(self.value_of(value), m.Interval) or bool(local and local.is_range)
 
     def is_complete(self, key: str) -> bool:
         """Return whether a declaration has no syntax errors, so that nothing in it was lost."""

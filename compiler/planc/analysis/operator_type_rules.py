@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import reduce
 
 from planc import model as m
 from planc.analysis import constant_folding
@@ -18,15 +19,24 @@ from planc.analysis.type_compatibility import (
     unit_help,
 )
 from planc.diagnostics import Edit
+from planc.model.changes import is_repeatable
 from planc.syntax import nodes as n
 
 COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
+ARITHMETIC = ("+", "-", "*", "/", "//", "%", "**")
+AFFIXES = ("starts with", "ends with")
 _MAX_FOLDED_LENGTH = 4096
 """Longer strings are joined at run time, so that repeated doubling cannot exhaust the compiler."""
 _PRODUCTS = {
     frozenset({"rate", "duration"}): "number",
     frozenset({"bandwidth", "duration"}): "number",
 }
+_AS_CONDITION = {
+    "number": "compare it with a value",
+    **dict.fromkeys(("list", "text", "record"), "write `count(...) > 0` if it must not be empty"),
+}
+_INSERTION = 'a string inserts a value with braces, as in "order {id}"'
+_NO_COMMENT = "`//` divides, and a comment starts with `#`"
 _QUOTIENTS = {("number", "duration"): "rate", ("number", "rate"): "duration"}
 
 
@@ -49,31 +59,77 @@ def unary(resolver: ResolverBase, node: n.Unary, scope: Scope) -> m.Expression:
 
 def condition(resolver: ResolverBase, node: n.Expr, scope: Scope, what: str) -> m.Expression:
     """Resolve an expression that must be true or false."""
-    resolved = resolver.analyse(node, scope)
+    if isinstance(node, n.Binary) and node.op == "or":
+        resolved = _logic(resolver, node, scope, is_condition=True)
+    else:
+        resolved = resolver.analyse(node, scope)
+    return _as_condition(resolver, resolved, what)
+
+
+def _as_condition(resolver: ResolverBase, resolved: m.Expression, what: str) -> m.Expression:
     if not fits(resolved.type, "bool"):
         resolver.problems.report(
             "not-a-condition",
-            node.span,
+            resolved.span,
             f"{what} must be true or false, but this is {describe_type(resolved.type)}",
-            help="compare it with a value" if resolved.type in COMPUTABLE else "",
+            help=_AS_CONDITION.get("number" if resolved.type in COMPUTABLE else resolved.type, ""),
         )
-        return resolver.placeholder(node.span)
+        return resolver.placeholder(resolved.span)
     return resolved
 
 
 def binary(resolver: ResolverBase, node: n.Binary, scope: Scope) -> m.Expression:
     """Resolve a binary operator."""
-    op = node.op
-    if op in ("and", "or"):
+    if node.op in ("and", "or"):
         return _logic(resolver, node, scope)
-    left, right = _operand(resolver, node.left, scope), _operand(resolver, node.right, scope)
-    if op != "matches" and op not in "+-*/" and not comparable(resolver, node, left, right, scope):
+    if node.op == "//" and isinstance(node.right, n.Name) and not scope.declares(node.right.id):
+        message, help = f"there is no name `{node.right.id}` here", _NO_COMMENT
+        resolver.problems.report("unknown-name", node.right.span, message, help=help)
         return resolver.placeholder(node.span)
-    if op in COMPARISONS:
-        return _comparison(resolver, node, left, right)
-    if op in ("in", "contains", "matches"):
-        return _search(resolver, node, left, right)
-    return _arithmetic(resolver, node, left, right)
+    left, right = _operand(resolver, node.left, scope), _operand(resolver, node.right, scope)
+    return _applied(resolver, node, left, right, scope)
+
+
+def chain(resolver: ResolverBase, node: n.Chain, scope: Scope) -> m.Expression:
+    """Resolve `a < b < c` as `a < b and b < c`, unless `b` must be evaluated only once."""
+    span, operands = node.span, [_operand(resolver, each, scope) for each in node.operands]
+    links, terms = [], [operands[0]]
+    for at, op in enumerate(node.ops):
+        link = n.Binary(span, op.removeprefix("not "), *node.operands[at : at + 2])
+        test = _applied(resolver, link, operands[at], operands[at + 1], scope)
+        negated = m.Operator(span=span, type="bool", op="not", operands=(test,))
+        links.append(test if op == link.op else negated)
+        terms += (m.Constant(span=span, type="text", value=op), operands[at + 1])
+    if not all(map(is_repeatable, operands[1:-1])):
+        return m.Operator(span=span, type="bool", op="chain", operands=tuple(terms))
+    return reduce(lambda *both: m.Operator(span=span, type="bool", op="and", operands=both), links)
+
+
+def _applied(
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression, scope: Scope
+) -> m.Expression:
+    op = node.op
+    if op in ARITHMETIC:
+        return _arithmetic(resolver, node, left, right)
+    if op in AFFIXES:
+        return _affix(resolver, node, left, right)
+    for numbers, other in ((left, right), (right, left)):
+        is_list = numbers.type == "number" and resolver.names.is_range(numbers, scope)
+        if op in ("==", "!=") and is_list and other.type == "list":
+            return m.Operator(span=node.span, type="bool", op=op, operands=(left, right))
+    if op != "matches" and not comparable(resolver, node, left, right, scope):
+        return resolver.placeholder(node.span)
+    return (_comparison if op in COMPARISONS else _search)(resolver, node, left, right)
+
+
+def _affix(
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
+) -> m.Expression:
+    for side, value in ((node.left, left), (node.right, right)):
+        if not fits(value.type, "text"):
+            resolver.mismatch(side, value.type, "text", f"each side of `{node.op}`")
+            return resolver.placeholder(node.span)
+    return m.Operator(span=node.span, type="bool", op=node.op, operands=(left, right))
 
 
 def _operand(resolver: ResolverBase, node: n.Expr, scope: Scope) -> m.Expression:
@@ -90,24 +146,24 @@ def is_default(node: n.Expr) -> bool:
     return isinstance(node, literals)
 
 
-def _logic(resolver: ResolverBase, node: n.Binary, scope: Scope) -> m.Expression:
-    """Resolve `a and b`, `a or b`, or `x or none` and `x or LITERAL`, which replace a missing x."""
+def _logic(
+    resolver: ResolverBase, node: n.Binary, scope: Scope, *, is_condition: bool = False
+) -> m.Expression:
+    """Resolve `a and b`, or `a or b`, which between values replaces a missing `a`."""
     if node.op == "or" and isinstance(node.right, n.NoneLiteral):
         value = resolver.analyse(node.left, scope)
         return m.Operator(span=node.span, type="any", op="or_none", operands=(value,))
-    if node.op == "or" and is_default(node.right):
-        value, default = resolver.analyse(node.left, scope), resolver.analyse(node.right, scope)
-        # In `x == "a" or "b"`, the literal is a mistake for a second comparison.
-        if value.type != "bool":
-            kind = value.type if value.type == default.type else "any"
-            return m.Operator(span=node.span, type=kind, op="or_else", operands=(value, default))
-        condition(resolver, node.right, scope, "each side of `or`")
-        return resolver.placeholder(node.span)
-    sides = (node.left, node.right)
-    resolved = tuple(
-        condition(resolver, side, scope, f"each side of `{node.op}`") for side in sides
-    )
-    return m.Operator(span=node.span, type="bool", op=node.op, operands=resolved)
+    what, sides = f"each side of `{node.op}`", (node.left, node.right)
+    if node.op == "and" or (is_condition and not is_default(node.right)):
+        tests = tuple(condition(resolver, side, scope, what) for side in sides)
+        return m.Operator(span=node.span, type="bool", op=node.op, operands=tests)
+    value, default = (resolver.analyse(side, scope) for side in sides)
+    if "bool" not in (value.type, default.type):
+        kind = value.type if value.type == default.type else "any"
+        return m.Operator(span=node.span, type=kind, op="or_else", operands=(value, default))
+    # In `x == "a" or "b"`, the literal is a mistake for a second comparison.
+    tests = tuple(_as_condition(resolver, each, what) for each in (value, default))
+    return m.Operator(span=node.span, type="bool", op="or", operands=tests)
 
 
 def _comparison(
@@ -115,7 +171,7 @@ def _comparison(
 ) -> m.Expression:
     if any(isinstance(each, m.Constant) and each.type == "any" for each in (left, right)):
         return resolver.placeholder(node.span)  # Folding would hide that a side was invalid.
-    if not _comparable(node.op, left.type, right.type):
+    if not _comparable(node.op, left.type, right.type) and not _are_numbers(left, right):
         _report_not_comparable(resolver, node, left, right)
         return resolver.placeholder(node.span)
     if node.op not in ("==", "!=") and "text" not in (left.type, right.type):
@@ -145,6 +201,15 @@ def _check_role(resolver: ResolverBase, role: m.Expression, name: m.Expression) 
     if services and isinstance(word, str) and word not in roles:
         message = f"`{services[0].name}` has no role `{word}`"
         resolver.problems.unknown("unknown-role", name.span, message, word, roles)
+
+
+def _are_numbers(left: m.Expression, right: m.Expression) -> bool:
+    """A percentage is a number. In `share >= 95`, the sign is more likely to be missing."""
+    number, share = (left, right) if left.type == "number" else (right, left)
+    if (number.type, share.type) != ("number", "percent"):
+        return False
+    is_large = isinstance(number, m.Constant) and (constant_folding.number_of(number) or 0) > 1
+    return not is_large or constant_folding.known(share)
 
 
 def _comparable(op: str, left: str, right: str) -> bool:
@@ -180,7 +245,7 @@ def _search(
     container, side = (right, node.right) if node.op == "in" else (left, node.left)
     part = left if node.op == "in" else right
     if node.op != "matches" and _may_be_range(container):
-        if not fits(part.type, container.type):
+        if not fits(part.type, container.type) and not _are_numbers(part, container):
             _report_not_comparable(resolver, node, left, right)
             return resolver.placeholder(node.span)
         return m.Operator(span=node.span, type="bool", op=node.op, operands=(left, right))
@@ -268,6 +333,7 @@ def _report_wrong_operands(
         node.span,
         f"`{node.op}` cannot be applied to {describe_type(left.type)} "
         f"and {describe_type(right.type)}",
+        help=_INSERTION if "text" in (left.type, right.type) and node.op in "+%" else "",
     )
 
 
@@ -275,6 +341,12 @@ def _result_type(op: str, left: str, right: str) -> str | None:
     """Return the type of `left op right`, or None if the operation is invalid."""
     if "any" in (left, right):
         return "any"
+    if op in ("//", "%", "**"):
+        return _whole_division_or_power(op, left, right)
+    if (left, right) == ("number", "percent") and op != "*":
+        return "number"
+    if (left, right) == ("percent", "number") and op in "+-":
+        return "number"
     if (
         op in "+-"
         and left == right
@@ -292,8 +364,21 @@ def _result_type(op: str, left: str, right: str) -> str | None:
     return None
 
 
+def _whole_division_or_power(op: str, left: str, right: str) -> str | None:
+    """`500ms // 2` is invalid, because its result would depend on the unit that planc counts in."""
+    if {left, right} <= {"number", "percent"}:
+        return "number"
+    if op == "**" or left not in COMPUTABLE:
+        return None
+    if left == right:
+        return "number" if op == "//" else left
+    return left if (left, right) == ("size", "number") else None
+
+
 def _product(left: str, right: str) -> str | None:
     for factor, other in ((left, right), (right, left)):
+        if (factor, other) in (("number", "text"), ("size", "text"), ("number", "list")):
+            return other
         if factor in ("number", "percent") and other in COMPUTABLE:
             return other
     return _PRODUCTS.get(frozenset({left, right}))
@@ -307,7 +392,8 @@ def _fold_constants(
     right: m.Expression,
 ) -> m.Expression:
     """Fold the operation if both operands are constant."""
-    if constant_folding.known(left) and constant_folding.known(right):
+    is_repetition = node.op == "*" and type_name == "text"
+    if constant_folding.known(left) and constant_folding.known(right) and not is_repetition:
         try:
             value = constant_folding.fold(
                 node.op, constant_folding.value_of(left), constant_folding.value_of(right)
@@ -317,7 +403,11 @@ def _fold_constants(
                 "division-by-zero", node.right.span, "this is a division by zero"
             )
             return resolver.placeholder(node.span)
-        except (ArithmeticError, TypeError):
+        except ArithmeticError:
+            message = "the result is too large, or is no real number"
+            resolver.problems.report("number-too-large", node.span, message)
+            return resolver.placeholder(node.span)
+        except TypeError:
             return resolver.placeholder(node.span)
         if isinstance(value, int | float) and not constant_folding.is_sane(value):
             resolver.problems.report("number-too-large", node.span, "the result is too large")

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.named_arguments import by_position, value_of
 from planc.analysis.scope import Scope
 from planc.source.span import Span
 from planc.syntax import nodes as n
@@ -36,21 +39,29 @@ def _is_constant(value: m.Expression) -> bool:
     return constant_folding.known(value)
 
 
-def with_defaults(
-    arguments: tuple[m.Expression, ...], parameters: int, defaults: tuple[m.Expression, ...]
+def call_arguments(
+    resolver: ExpressionResolver,
+    call: n.ClientCall | n.FlowCall,
+    parameters: Sequence[str] | None,
+    defaults: tuple[m.Expression, ...],
+    scope: Scope,
 ) -> tuple[m.Expression, ...]:
-    """Add the arguments that a call leaves out, if all of them have a default."""
-    missing = parameters - len(arguments)
-    return (*arguments, *defaults[-missing:]) if 0 < missing <= len(defaults) else arguments
+    """Resolve the arguments of a call in the order of the parameters, with the defaults.
 
-
-def arity_problem(name: str, parameters: int, defaults: int, given: int) -> str | None:
-    """Return the message for a call with a wrong number of arguments."""
-    least = parameters - defaults
-    if least <= given <= parameters:
-        return None
-    wanted = f"{least} to {parameters}" if defaults else str(parameters)
-    return f"`{name}` takes {wanted} argument{'s' * (wanted != '1')}, not {given}"
+    `parameters` is None for an unknown operation.
+    """
+    if parameters is None:
+        return tuple(resolver.analyse(value_of(each), scope) for each in call.arguments)
+    name, first_default = call.operation.id, len(parameters) - len(defaults)
+    placed = by_position(resolver.problems, name, call.arguments, parameters, len(defaults))
+    if placed is None:
+        return (resolver.placeholder(call.span),) * len(parameters)
+    if len(placed) >= first_default:
+        placed += (None,) * (len(parameters) - len(placed))
+    return tuple(
+        defaults[at - first_default] if each is None else resolver.analyse(each, scope)
+        for at, each in enumerate(placed)
+    )
 
 
 def check_generated(problems: DiagnosticSink, operation: m.Operation | None, span: Span) -> None:

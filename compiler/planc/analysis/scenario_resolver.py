@@ -13,13 +13,13 @@ from planc.analysis.cluster_resolver import cluster
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.implied_declarations import check_own_clusters
 from planc.analysis.known_bug_resolver import reason_of
+from planc.analysis.loop_resolver import check_unpacking, element_type, loop_names
 from planc.analysis.mock_resolver import own_mock
 from planc.analysis.scenario_body_resolver import scenario_body, titled_parts
 from planc.analysis.scenario_checks import NOT_STEPS, check_scenario
 from planc.analysis.scenario_dependencies import bare_nodes, mentioned_clusters
 from planc.analysis.scope import Local, Means, Scope
 from planc.analysis.settings_reader import SettingsBlock
-from planc.analysis.statement_resolver import element_type
 from planc.analysis.symbol_tables import FileSymbols, Symbol
 from planc.syntax import nodes as n
 from planc.vocabulary import BACKENDS
@@ -164,7 +164,8 @@ class _ScenarioResolver:
             items = values.items if isinstance(values, m.ListOf) else ()
             # Each item is the value of one test, so a cluster among them stays whole.
             kind = element_type(values.changed(type="list") if values.type == "nodes" else values)
-            self.scope.names[loop.name.id] = self.local("loop", loop.name, kind, items)
+            check_unpacking(self.resolver, loop.name, values)
+            self.scope.names |= loop_names(loop.name, self.local("loop", loop.name, kind, items))
             found.append(m.Loop(span=loop.span, name=loop.name.id, values=values))
         return tuple(found)
 

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from planc import model as m
     from planc.analysis.symbol_tables import FileSymbols
 
-Means = Literal["let", "variable", "parameter", "column", "loop", "word"]
+Means = Literal["let", "variable", "parameter", "column", "loop", "item", "word"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +55,8 @@ class Local:
     """Whether it is the result of a client's operation."""
     field_of: str = ""
     """The name of the record of which it is a field, as `code` is after `has` in a flow."""
+    part_of: n.Unpacking | None = None
+    """The names after `for` among which it is one."""
 
 
 @dataclass(slots=True)

@@ -14,7 +14,13 @@ from planc.analysis.fault_resolver import FaultResolver
 from planc.analysis.generator_source_resolver import resolve_value_source
 from planc.analysis.hidden_measure_checks import check_hidden_measure
 from planc.analysis.known_bug_resolver import with_mark
-from planc.analysis.loop_resolver import loop_values
+from planc.analysis.loop_resolver import (
+    check_unpacking,
+    element_type,
+    item_of,
+    loop_names,
+    loop_values,
+)
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.overlap_resolver import explore_together
 from planc.analysis.scope import Local, Scope
@@ -35,7 +41,6 @@ from planc.syntax.traversal import walk
 from planc_vocabulary.measures import LIVE_MEASURES
 
 Body = tuple[m.Statement, ...]
-_SIMPLE_TYPES = ("number", "duration", "size", "rate", "bandwidth", "percent", "text", "bool")
 
 
 class StatementResolver:
@@ -361,11 +366,10 @@ class StatementResolver:
         else:
             found = loop_values(self.resolver, values, scope)
         self.variables.check_hiding(name, scope)
-        kind = found.type if isinstance(found, m.Interval) else element_type(found)
-        kind = "any" if resolved else kind
-        one = self.resolver.functions.selector(name.span, "first", found)
-        local = Local("loop", kind, name.span, value=one if kind == "nodes" else None)
-        inner = scope.inner({name.id: local})
+        if resolved is None:
+            check_unpacking(self.resolver, name, found)
+        local = Local("loop", "any", name.span) if resolved else item_of(found, "loop", name)
+        inner = scope.inner(loop_names(name, local))
         return m.For(
             span=node.span,
             name=name.id,
@@ -406,17 +410,6 @@ class StatementResolver:
         machine = self.resolver.names.declared(node.machine, scope, "machine")
         steps = self.resolver.amount(node.steps, scope, "number", "the number of steps", least=1)
         return m.Explore(span=node.span, machine=machine, steps=steps) if machine else None
-
-
-def element_type(values: m.Expression) -> str:
-    """Return the type that all elements share, or `any` if they differ."""
-    if values.type in ("nodes", "cluster"):
-        return "nodes"
-    if isinstance(values, m.ListOf):
-        kinds = {item.type for item in values.items}
-        if len(kinds) == 1 and (kind := kinds.pop()) in (*_SIMPLE_TYPES, "nodes"):
-            return kind
-    return "any"
 
 
 def _takes_time(statement: m.Statement) -> bool:

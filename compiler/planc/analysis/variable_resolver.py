@@ -61,6 +61,8 @@ class VariableResolver:
 
     def check_hiding(self, name: n.Name, scope: Scope) -> None:
         """Warn if a new name hides a value of an outer block or of the file."""
+        for part in name.parts if isinstance(name, n.Unpacking) else ():
+            self.check_hiding(part, scope)
         if hidden := _definition(name.id, scope):
             self.problems.report(
                 "hidden-name",

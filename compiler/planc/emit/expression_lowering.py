@@ -45,6 +45,16 @@ RENAMED = {
             "int",
             "float",
             "json",
+            "abs",
+            "round",
+            "range",
+            "list",
+            "dict",
+            "bool",
+            "reversed",
+            "enumerate",
+            "zip",
+            "slice",
         )
     },
 }
@@ -55,6 +65,10 @@ _FUNCTIONS = {
     "in": "is_in",
     "contains": "contains",
     "matches": "matches",
+    "starts with": "starts_with",
+    "ends with": "ends_with",
+    "**": "power",
+    "chain": "chain",
     "or_none": "or_none",
     "or_else": "or_else",
 }
@@ -122,6 +136,13 @@ class Expressions:
                 return self.spread(center, spread)
             case m.Conditional(condition=test, then=then, otherwise=otherwise):
                 return planc("if_else", *map(self.lower, (test, then, otherwise)))
+            case m.Comprehension():
+                return self.comprehension(expression)
+            case m.Unpacked(written=name, value=whole, position=position, count=count):
+                place = Constant(position), keyword("of", Constant(count))
+                return planc("unpacked", Constant(name), self.lower(whole), *place)
+            case m.PythonValue(call=call):
+                return planc("python", Constant(call.reference), *map(self.lower, call.arguments))
             case m.Measure():
                 return self.measure(expression)
 
@@ -130,6 +151,8 @@ class Expressions:
     def reference(self, reference: m.Reference) -> Code:
         if reference.means == "history":
             return planc("history")
+        if reference.means == "item":
+            return planc("item", Constant(reference.name))
         if reference.key and reference.key == self.enclosing:
             return planc("cluster", Constant(reference.name))
         if reference.key:
@@ -177,6 +200,14 @@ class Expressions:
         code = Dict(tuple(entry(self.part(key), self.lower(value)) for key, value in fields))
         return planc("record", code) if wrapped else code
 
+    def comprehension(self, part: m.Comprehension) -> Code:
+        loops = (
+            planc("loop", Constant(each.name), *map(self.lower, (each.values, *each.conditions)))
+            for each in part.loops
+        )
+        key = self.options(key=part.field_name)
+        return planc("comprehension", self.lower(part.item), *loops, *key)
+
     def operand(self, expression: m.Expression) -> Code:
         """Lower an operand, which must not become a plain list, dict or string."""
         match expression:
@@ -198,11 +229,13 @@ class Expressions:
     # --- calls ----------------------------------------------------------------------------------
 
     def apply(self, apply: m.Apply) -> Code:
-        if condition := apply.item_condition:
+        if condition := apply.item_condition or apply.quantified:
             return planc("of_items", Constant(apply.function), self.lower(condition))
         arguments = [Argument(self.lower(argument)) for argument in apply.arguments]
         if apply.function == "any_of" and (share := _is_share(apply.arguments[0])) is not None:
             arguments.append(keyword("share", Constant(share)))
+        if apply.function.startswith("."):
+            return planc("method", arguments[0], Constant(apply.function[1:]), *arguments[1:])
         if apply.by is not None:
             arguments.append(keyword("by", Constant(apply.by)))
         return planc(RENAMED.get(apply.function, apply.function), *arguments)
@@ -217,7 +250,9 @@ class Expressions:
         if op in _MIRRORED and is_plain(left):
             # A plain Python value on the left could evaluate the comparison immediately.
             op, left, right = _MIRRORED[op], right, left
-        return Operation(op, self.left(left), self.lower(right))
+        # Python would compute `3 * "x"` on import, where no limit applies.
+        other = self.operand(right) if op == "*" and is_number(left) else self.lower(right)
+        return Operation(op, self.left(left), other)
 
     def left(self, expression: m.Expression) -> Code:
         return self.lower(expression) if is_number(expression) else self.operand(expression)

@@ -144,7 +144,7 @@ class Subscript(Code):
         self.index = index
 
 
-_PRECEDENCE = {"*": 3, "/": 3, "+": 2, "-": 2}
+_PRECEDENCE = {"*": 3, "/": 3, "//": 3, "%": 3, "+": 2, "-": 2}
 _COMPARISON = 1
 
 

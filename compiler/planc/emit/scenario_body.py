@@ -29,7 +29,7 @@ from planc.emit.python_tree import (
 from planc.emit.source_line_comments import SourceMarks
 from planc.emit.unit_literals import unit_of
 from planc.model.blocks import definitions, places_of
-from planc.model.changes import reads_system
+from planc.model.changes import is_fetched, reads_system
 from planc.model.titled_parts import sections
 
 
@@ -147,8 +147,8 @@ class ScenarioBodyWriter:
             case m.RepeatTimes(together=False) | m.For(together=False) | m.RepeatUntil() | m.When():
                 self.branch(node, depth)
             case m.Mark(name=name):
-                self.refresh(name, depth, node)
-                self.write(call("s.mark", self.exprs.lower(name)), depth, node, before="")
+                text = self.at_once(name, self.exprs.lower(name), depth, node)
+                self.write(call("s.mark", text), depth, node, before="")
             case _:
                 self.write(marked(self.awaited(node), node), depth, node)
 
@@ -166,17 +166,20 @@ class ScenarioBodyWriter:
         if node.call is not None:
             code, prefix = in_scenario(self.exprs, node.call, is_bound=True), "await "
         else:
-            is_fetched = node.value is not None and reads_system(node.value)
-            method, prefix = ("s.fetch", "await ") if is_fetched else ("s.let", "")
+            is_awaited = node.value is not None and reads_system(node.value)
+            method, prefix = ("s.fetch", "await ") if is_awaited else ("s.let", "")
             code = call(method, Constant(node.name), self.exprs.maybe(node.value))
         name = self.local.bind(node.name, identifier(node.name))
         self.write(code, depth, node, before=f"{name} = {prefix}")
         self.keep(node, name, depth)
 
-    def refresh(self, value: m.Expression, depth: int, node: m.Statement) -> None:
-        """Write a poll for a statement that reads the system, but is not awaited."""
+    def at_once(self, value: m.Expression, code: Code, depth: int, node: m.Statement) -> Code:
+        """Return the operand of a statement that is not awaited, after any poll that it needs."""
+        if is_fetched(value):
+            return call("await s.fetch", Constant("the value"), code)
         if reads_system(value):
             self.write(call("s.refresh", self.exprs.lower(value)), depth, node)
+        return code
 
     def awaited(self, node: m.Statement) -> Call:
         exprs = self.exprs
@@ -230,13 +233,11 @@ class ScenarioBodyWriter:
         outer = self.local
         self.enter(outer.block())
         for each in node.body:
-            if isinstance(each, m.At):
-                self.refresh(each.when, depth + 1, each)
             if isinstance(each, m.Bind):
                 # The timeline starts when the `with` block ends, so this value is taken before it.
                 self.step(each, depth + 1)
             else:
-                self.write(self.timeline_entry(each), depth + 1, each, before="")
+                self.write(self.timeline_entry(each, depth + 1), depth + 1, each, before="")
         self.enter(outer)
         if not node.body:
             self.lines.append(INDENT * (depth + 1) + "pass")
@@ -244,12 +245,13 @@ class ScenarioBodyWriter:
     def given(self, **values: m.Expression | None) -> list[Argument]:
         return [keyword(name, self.exprs.number(value)) for name, value in values.items() if value]
 
-    def timeline_entry(self, node: m.Statement) -> Call:
+    def timeline_entry(self, node: m.Statement, depth: int) -> Call:
         """Lower a statement of a timeline."""
         match node:
             case m.At(when=when, body=body):
                 actions = self.actions.arguments(body, node)
-                return call("run.at", self.exprs.number(when), *actions)
+                time = self.at_once(when, self.exprs.number(when), depth, node)
+                return call("run.at", time, *actions)
             case m.Always(condition=condition):
                 return marked(call("run.always", observed(self.exprs, condition)), node)
             case m.Never(condition=condition):
@@ -259,8 +261,7 @@ class ScenarioBodyWriter:
     def branch(self, node: m.RepeatTimes | m.RepeatUntil | m.For | m.When, depth: int) -> None:
         match node:
             case m.RepeatTimes(times=times):
-                self.refresh(times, depth, node)
-                code = call("s.times", self.exprs.number(times))
+                code = call("s.times", self.at_once(times, self.exprs.number(times), depth, node))
                 self.write(code, depth, node, before="for _ in ", after=":")
             case m.RepeatUntil(condition=goal, within=within):
                 limit = keyword("within", self.exprs.number(within))

@@ -23,7 +23,7 @@ NODES = frozenset(
         ast.Expr, ast.Call, ast.Attribute, ast.Name, ast.Constant, ast.List, ast.Tuple, ast.Dict,
         ast.Subscript, ast.keyword, ast.arguments, ast.arg, ast.Compare, ast.BinOp, ast.UnaryOp,
         ast.USub, ast.Lambda, ast.Load, ast.Store, ast.Eq, ast.NotEq, ast.Lt, ast.LtE, ast.Gt,
-        ast.GtE, ast.Add, ast.Sub, ast.Mult, ast.Div,
+        ast.GtE, ast.Add, ast.Sub, ast.Mult, ast.Div, ast.FloorDiv, ast.Mod,
     }
 )  # fmt: skip
 """The allowed types of syntax nodes."""
@@ -46,7 +46,8 @@ PLANC = frozenset(
         "command", "redis", "line", "query", "transaction", "python", "let", "var", "text",
         "peers", "each_argument", "project", "both", "either",
         "negate", "is_in", "contains", "matches", "or_none", "or_else", "if_else", "record",
-        "items", "of_items",
+        "items", "of_items", "comprehension", "loop", "item", "unpacked", "slice_", "method",
+        "starts_with", "ends_with", "power", "chain",
         "joined", "leaving_out",
         "between", "node", "any_of", "each", "all_of", "zone", "others", "group", "links_of",
         "links_to", "links_between", "heal", "fault", "sequence", "together", "pick", "weight",

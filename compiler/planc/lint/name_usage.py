@@ -9,7 +9,7 @@ from planc.source import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 
-_BINDERS = (n.Let, n.Assign, n.For, n.ForEach, n.Cluster)
+_BINDERS = (n.Let, n.Assign, n.For, n.ForEach, n.Loop, n.Cluster)
 
 
 def used_names(nodes: Iterable[n.Node]) -> set[str]:
@@ -22,7 +22,7 @@ def used_names(nodes: Iterable[n.Node]) -> set[str]:
         declared = set()
         for part in walk(node):
             if isinstance(part, _BINDERS):
-                declared.add(id(part.name))
+                declared.update(map(id, walk(part.name)))
             elif isinstance(part, n.FaultDeclaration):
                 declared.update(map(id, (part.name, *part.parameters)))
             elif isinstance(part, n.Cases):

@@ -32,7 +32,6 @@ from planc.model.calls import HttpCall as HttpCall
 from planc.model.calls import LogLine as LogLine
 from planc.model.calls import Probe as Probe
 from planc.model.calls import ProtocolRequest as ProtocolRequest
-from planc.model.calls import PythonCall as PythonCall
 from planc.model.calls import RedisCommand as RedisCommand
 from planc.model.calls import Request as Request
 from planc.model.calls import SqlQuery as SqlQuery
@@ -91,17 +90,21 @@ from planc.model.declarations import Transition as Transition
 from planc.model.declarations import Values as Values
 from planc.model.declarations import Workload as Workload
 from planc.model.expressions import Apply as Apply
+from planc.model.expressions import Comprehension as Comprehension
 from planc.model.expressions import Conditional as Conditional
 from planc.model.expressions import Constant as Constant
 from planc.model.expressions import Element as Element
 from planc.model.expressions import Expression as Expression
 from planc.model.expressions import Interval as Interval
+from planc.model.expressions import ItemLoop as ItemLoop
 from planc.model.expressions import ListOf as ListOf
 from planc.model.expressions import Measure as Measure
 from planc.model.expressions import Member as Member
 from planc.model.expressions import NodeReference as NodeReference
 from planc.model.expressions import Operator as Operator
 from planc.model.expressions import PeersTemplate as PeersTemplate
+from planc.model.expressions import PythonCall as PythonCall
+from planc.model.expressions import PythonValue as PythonValue
 from planc.model.expressions import RecordOf as RecordOf
 from planc.model.expressions import Reference as Reference
 from planc.model.expressions import ReferenceKind as ReferenceKind
@@ -109,6 +112,7 @@ from planc.model.expressions import Scalar as Scalar
 from planc.model.expressions import Spread as Spread
 from planc.model.expressions import Template as Template
 from planc.model.expressions import TypedExpression as TypedExpression
+from planc.model.expressions import Unpacked as Unpacked
 from planc.model.expressions import Window as Window
 from planc.model.fault_targets import fault_targets as fault_targets
 from planc.model.plan import Cases as Cases

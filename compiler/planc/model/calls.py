@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from typing import Literal
 
 from planc.model.base import Item, Markable
-from planc.model.expressions import Expression, Reference
+from planc.model.expressions import Expression, PythonCall, Reference
 from planc_vocabulary.flow_errors import AcceptedErrors
 
 
@@ -40,14 +40,6 @@ class ExecCall(Item):
     kind: Literal["exec"] = "exec"
     command: Expression
     on: Expression | None = None
-
-
-class PythonCall(Item):
-    """A call of user code. It is resolved at run time; the compiler imports nothing."""
-
-    kind: Literal["python"] = "python"
-    reference: str
-    arguments: tuple[Expression, ...] = ()
 
 
 class TcpOpen(Item):

@@ -27,6 +27,19 @@ def makes_unique_value(value: m.Expression) -> bool:
     return any(isinstance(each, m.Apply) and each.function == _UNIQUE for each in m.walk(value))
 
 
+def is_fetched(value: m.Expression) -> bool:
+    """Return whether an expression has a part to wait for, such as a metric or a Python call."""
+    functions = (FUNCTIONS.get(e.function) for e in m.walk(value) if isinstance(e, m.Apply))
+    has_python = any(isinstance(each, m.PythonValue) for each in m.walk(value))
+    return has_python or any(each.fetches for each in functions if each)
+
+
+def is_repeatable(value: m.Expression) -> bool:
+    """Return whether two evaluations at the same moment surely give the same value."""
+    functions = {each.function for each in m.walk(value) if isinstance(each, m.Apply)}
+    return not is_fetched(value) and functions.isdisjoint({_UNIQUE, *_CHOICES})
+
+
 def has_choice(value: m.Expression) -> bool:
     """Return whether a file's `let` of this value has a part that a scenario takes only once."""
     names = (each for each in m.walk(value) if isinstance(each, m.Reference))
@@ -44,7 +57,7 @@ def reads_system(value: m.Expression, *, surely: bool = False, ignoring: str = "
             case m.Apply(function=name) if name not in _WITHOUT_STATE:
                 if name in _CHOICES or (name in FUNCTIONS and FUNCTIONS[name].needs):
                     return True
-            case m.Reference() if part.reads_system:
+            case m.Reference(reads_system=True) | m.PythonValue():
                 return True
             case m.Member(field=field) if field in _FIXED_FIELDS:
                 continue

@@ -18,6 +18,7 @@ ReferenceKind = Literal[
     "parameter",
     "column",
     "loop",
+    "item",
     "word",
     "cluster",
     "client",
@@ -100,6 +101,7 @@ class Apply(TypedExpression):
 
     kind: Literal["apply"] = "apply"
     function: str
+    """It may also be `slice`, or `.NAME` for a method, whose first argument is its owner."""
     arguments: tuple[Expression, ...] = ()
     by: str | None = None
 
@@ -111,9 +113,21 @@ class Apply(TypedExpression):
                 return condition
         return None
 
+    @property
+    def quantified(self) -> Comprehension | None:
+        """The conditions in `all(row.id > 0 for row in rows)`, or in the same with `any`."""
+        match self.function, self.arguments:
+            case "all" | "any", (Comprehension(field_name=None) as conditions,):
+                return conditions
+        return None
+
 
 class Operator(TypedExpression):
-    """`op` is + - * / == != < <= > >= and or not negate in contains matches or_none or_else."""
+    """`op` is a binary operator as it is written, or else not, negate, or_none, or_else or chain.
+
+    The operands of `chain` have the operators between them, as strings. It is used only if
+    evaluating a middle operand twice could give two values.
+    """
 
     kind: Literal["operator"] = "operator"
     op: str
@@ -179,6 +193,47 @@ class Conditional(TypedExpression):
     otherwise: Expression
 
 
+class ItemLoop(Item):
+    """`for NAME in VALUES if CONDITION`, in a comprehension."""
+
+    name: str
+    values: Expression
+    conditions: tuple[Expression, ...] = ()
+
+
+class Comprehension(TypedExpression):
+    kind: Literal["comprehension"] = "comprehension"
+    loops: tuple[ItemLoop, ...]
+    item: Expression
+    field_name: Expression | None = None
+    """The name of each item's field, if it builds a record."""
+
+
+class Unpacked(TypedExpression):
+    """One of several names after `for`. `value` is the whole item, which has `count` parts."""
+
+    kind: Literal["unpacked"] = "unpacked"
+    value: Expression
+    position: int
+    count: int
+    written: str
+
+
+class PythonCall(Item):
+    """A call of user code. It is resolved at run time; the compiler imports nothing."""
+
+    kind: Literal["python"] = "python"
+    reference: str
+    arguments: tuple[Expression, ...] = ()
+
+
+class PythonValue(TypedExpression):
+    """The result of user code, inside an expression."""
+
+    kind: Literal["python value"] = "python value"
+    call: PythonCall
+
+
 class Window(Item):
     """The part of a run over which a measure or condition is evaluated."""
 
@@ -218,5 +273,8 @@ Expression = (
     | Interval
     | Spread
     | Conditional
+    | Comprehension
+    | Unpacked
+    | PythonValue
     | Measure
 )

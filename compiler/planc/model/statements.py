@@ -7,9 +7,9 @@ from __future__ import annotations
 from typing import Literal
 
 from planc.model.base import Item, Markable
-from planc.model.calls import Call, ClientCall, Condition, PythonCall
+from planc.model.calls import Call, ClientCall, Condition
 from planc.model.cross_service import ExpectAgrees, ExpectAppears
-from planc.model.expressions import Expression, Measure, Reference, Window
+from planc.model.expressions import Expression, Measure, PythonCall, Reference, Window
 from planc_vocabulary.faults import ON_PORT
 from planc_vocabulary.io_steps import AT_STEP
 from planc_vocabulary.overlaps import DEFAULT_SECONDS

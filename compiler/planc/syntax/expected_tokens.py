@@ -13,6 +13,7 @@ from planc_vocabulary.phrases import join_words
 _VALUE = frozenset({"NUMBER", "QUANTITY", "TEXT", "LPAR", "LSQB", "TRUE"})
 _STATEMENT = frozenset({"EXPECT", "CRASH", "RUN"})
 _OPERATORS = kinds(
+    "FLOOR MODULO POWER AFFIX IF "
     "PLUS MINUS STAR SLASH COMPARE AND OR IN CONTAINS MATCHES DOT LPAR LSQB RANGE SPREAD COMMA NOT "
     "RBRACE BROKEN _NL"
 )

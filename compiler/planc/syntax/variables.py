@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from planc.syntax import nodes as n
-from planc.syntax.traversal import fields
+from planc.syntax.traversal import fields, walk
 
 
 def definitions(statement: object) -> Iterator[n.Let]:
@@ -38,3 +38,8 @@ def written_names(statement: n.Node) -> set[str]:
 def with_clean_up_last(lines: Iterable[n.Node]) -> list[n.Node]:
     """Return the lines of a scenario in the order in which they see each other's names."""
     return sorted(lines, key=lambda each: isinstance(each, n.AfterScenario))
+
+
+def bound_names(name: n.Name) -> list[n.Name]:
+    """Return the names that a `let` or a `for` defines, such as both of `for k, v in ...`."""
+    return [each for each in walk(name) if type(each) is n.Name]

@@ -133,6 +133,7 @@ def _value() -> Iterable[dict[str, Any]]:
         r"\b(on)\s+(?!links\b|port\b)([A-Za-z_]\w*)(?![\w(])", "keyword.other", "variable.other"
     )
     yield _simple("constant.language", _keyword_pattern(kinds["constants"]))
+    yield _simple("keyword.operator.word", r"\b(?:starts|ends)[ \t]+with\b")
     yield _simple("keyword.operator.word", _keyword_pattern(kinds["operators"]))
     yield _simple("support.constant.method", r"\b(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)\b")
     yield _simple("support.constant.signal", r"\bSIG[A-Z]+\d*\b")
@@ -145,7 +146,7 @@ def _value() -> Iterable[dict[str, Any]]:
     yield _simple("variable.other.property", r"(?<=\.)[A-Za-z_]\w*")
     yield _simple("variable.other", r"[A-Za-z_]\w*")
     yield _simple("keyword.operator.comparison", r"==|!=|<=|>=|<|>")
-    yield _simple("keyword.operator", r"->|\.\.|\+/-|[-+*/=|]")
+    yield _simple("keyword.operator", r"->|\.\.|\+/-|[-+*/%=|]")
     yield _simple("punctuation.separator", r"[,;:.]")
 
 

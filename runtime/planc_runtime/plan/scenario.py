@@ -33,11 +33,12 @@ from planc_runtime.plan.entities import (
     Suite,
     Workload,
 )
-from planc_runtime.plan.expr import Expr, NamedValue, let
+from planc_runtime.plan.expr import Expr, NamedValue, let, value_of
 from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.overlaps import BlockEntry
 from planc_runtime.plan.scenario_requirements import ScenarioRequirements, requirements
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.variables import Variable
 from planc_vocabulary.module_header import generated_from
 from planc_vocabulary.scenario_facts import Facts, Feature, facts_in
@@ -492,10 +493,10 @@ def for_values(name: str, values: Any) -> Callable[[Body], Body]:
 
 
 def _members(values: Any) -> Sequence[Any]:
-    """Return the members of a list literal, which may be bound by a `let`."""
+    """Return the members of a list that needs no running system. It may be bound by a `let`."""
     while isinstance(values, NamedValue):
         values = values.known
-    return values.members if isinstance(values, Items) else tuple(values)
+    return values.members if isinstance(values, Items) else tuple(value_of(values, Scope()))
 
 
 def _parametrized(

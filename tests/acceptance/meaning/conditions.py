@@ -80,6 +80,13 @@ def about_rows(random: Random, rows: str) -> str:
     rows = random.choice((rows, rows, f"{rows}.value"))
     condition = random.choice(('@.name == "red"', "@.id > 0", 'not (@.id == 1 or @.name != "red")'))
     values = ("@.name", "sum(@.id)", *(f"{each}({condition})" for each in ("all", "any", "count")))
+    explicit = condition.replace("@", "row")
+    values += (
+        f"{random.choice(('all', 'any'))}({explicit} for row in @)",
+        f"[row.id % 2 for row in @ if {explicit}]",
+        "[a * b for a, b in [[row.id, 2] for row in @]][1:]",
+        '(0 < len(@) <= 2 if any(row.name starts with "r" for row in @) else none)',
+    )
     return random.choice(values).replace("@", rows)
 
 
@@ -96,6 +103,8 @@ def about_nodes(random: Random, victim: str) -> str:
             f"all({nodes}.running)",
             f"all({nodes}.status.healthy)",
             f"any({nodes}.status.healthy)",
+            f"all(each.status.healthy for each in {nodes})",
+            f"any(each.status.count >= 0 for each in {nodes} if each.running)",
             f"same({nodes}.status.count)",
             f"{random.choice(('sum', 'min', 'max'))}({nodes}.status.count) >= 1",
         )

@@ -45,7 +45,8 @@ class Problem:
 def comparison_problems(operator: m.Operator, kind_of: KindOf) -> Iterator[Problem]:
     if operator.op in COMPARISONS:
         left, right = operator.operands
-        yield from unlike_kinds(operator.span, kind_of(left), kind_of(right))
+        if not _compares_range_with_list(operator, kind_of):
+            yield from unlike_kinds(operator.span, kind_of(left), kind_of(right))
         yield from _decided_count(operator)
         for subject, other in ((left, right), (right, left)):
             yield from _doubtful_operand(subject, other, kind_of)
@@ -57,6 +58,17 @@ def comparison_problems(operator: m.Operator, kind_of: KindOf) -> Iterator[Probl
                 yield from _doubtful_operand(part, item, kind_of)
         if kind_of(whole) is Kind.RANGE:
             yield from _doubtful_operand(part, whole, kind_of)
+
+
+def _compares_range_with_list(operator: m.Operator, kind_of: KindOf) -> bool:
+    """Return whether a range of whole numbers is compared with something that may be a list."""
+    return operator.op in ("==", "!=") and any(
+        kind_of(numbers) is Kind.RANGE
+        and numbers.type in ("number", "any")
+        and not isinstance(numbers, m.Spread)
+        and kind_of(other) in (Kind.LIST, Kind.PER_NODE, Kind.UNKNOWN, *REPORTED)
+        for numbers, other in (operator.operands, operator.operands[::-1])
+    )
 
 
 def unlike_kinds(span: Span, left: Kind, right: Kind) -> Iterator[Problem]:
@@ -152,10 +164,12 @@ def unchanging_condition(condition: m.Condition, kind_of: KindOf) -> Iterator[Pr
     names = []
     for part in m.walk(condition):
         match part:
-            case m.CallOutcome() | m.Measure():
+            case m.CallOutcome() | m.Measure() | m.PythonValue():
                 return
             case m.Apply(function=name) if name not in FUNCTIONS or FUNCTIONS[name].needs:
                 return
+            case m.Reference(means="item"):
+                continue
             case m.Reference(known=False):
                 if part.means not in ("variable", "loop") or kind_of(part) in _MAY_CHANGE:
                     return

@@ -229,7 +229,8 @@ def _is_quantified(read: m.Part, whole: m.Part | None) -> bool:
     for part in m.walk(whole):
         match part:
             case m.Apply(function="all" | "any", arguments=(items,)):
-                if part.item_condition and any(each is read for each in m.walk(items)):
+                is_per_item = part.item_condition or part.quantified
+                if is_per_item and any(each is read for each in m.walk(items)):
                     return True
                 while items is not read and isinstance(items, m.Member):
                     items = items.value

@@ -113,8 +113,13 @@ class Evaluator:
                 return Range(compute("-", middle, width), compute("+", middle, width))
             case m.Conditional():
                 return self._conditional(expression, names)
-            case m.Measure():
+            case m.Measure() | m.PythonValue():
                 self.visit(tuple(expression.__dict__.values()), names)
+            case m.Comprehension(loops=loops):
+                self.value(loops[0].values, names)
+                with self.findings.reached(Reach.UNKNOWN):
+                    later = (loops[0].conditions, loops[1:], expression.field_name, expression.item)
+                    self.visit(later, names)
         return UNKNOWN
 
     def side(self, expression: m.Expression, names: Names) -> Value:
@@ -145,7 +150,8 @@ class Evaluator:
             return self._cluster(reference)
         if reference.means == "let":
             return self._constant(reference.key)
-        return UNKNOWN if reference.key else names.get(reference.name, UNKNOWN)
+        is_unknown = reference.key or reference.means == "item"
+        return UNKNOWN if is_unknown else names.get(reference.name, UNKNOWN)
 
     def _constant(self, key: str) -> Value:
         """Evaluate a `let` of a file once, or once for each set of clusters if it names one."""

@@ -80,6 +80,9 @@ def join_text(parts: list[Value]) -> Value:
 def compute(op: str, left: Value, right: Value) -> Value:
     if op == "+" and (type(left), type(right)) in ((str, str), (tuple, tuple)):
         return left + right if len(left) + len(right) <= _MAX_JOINED_LENGTH else UNKNOWN
+    if op == "*" and {type(left), type(right)} == {str, int}:
+        text, times = (left, right) if type(left) is str else (right, left)
+        return text * times if len(text) * times <= _MAX_JOINED_LENGTH else UNKNOWN
     if op == "in" and type(right) is tuple:
         return call_builtin(lambda item, items: item in items, [left, right])
     if not isinstance(left, SCALARS) or not isinstance(right, SCALARS):

@@ -53,7 +53,7 @@ _OF_TYPES: Kinds = {
     "record": Kind.RECORD,
     "nodes": Kind.NODES,
 }
-_KEEP_THE_UNIT = ("sum", "min", "max", "first", "last")
+_KEEP_THE_UNIT = ("sum", "min", "max", "first", "last", "abs", "round")
 
 
 def common_kind(kinds: Iterable[Kind]) -> Kind:
@@ -72,6 +72,8 @@ class KindInference:
                 return Kind.RANGE
             case m.Member(is_http_status=True):
                 return Kind.NUMBER
+            case m.Reference(means="item"):
+                pass
             case m.Reference(key="", name=name):
                 kind = names.get(name, Kind.UNKNOWN)
                 is_status = expression.is_http_status and kind is Kind.RESPONSE_VALUE

@@ -18,6 +18,7 @@ from planc.lint.rule_inputs import Subject
 from planc.source import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
+from planc.syntax.variables import bound_names
 
 _NODE = re.compile(r"n[1-9][0-9]?")
 _DECLARES = (
@@ -100,9 +101,9 @@ def _check_scope(
         outer.setdefault(name.id, name.span)
     values = file_values | {name.id for name in _parameter_names(node)}
     for part in walk(node.body):
-        if isinstance(part, n.Let | n.For):
-            for finding in _check_binding(part.name, declared, outer):
-                yield replace(finding, is_compiler_warning=part.name.id in values)
+        for name in bound_names(part.name) if isinstance(part, n.Let | n.For) else ():
+            for finding in _check_binding(name, declared, outer):
+                yield replace(finding, is_compiler_warning=name.id in values)
 
 
 def _parameter_names(node: n.Scenario | n.FaultDeclaration) -> list[n.Name]:
@@ -110,7 +111,7 @@ def _parameter_names(node: n.Scenario | n.FaultDeclaration) -> list[n.Name]:
     if isinstance(node, n.FaultDeclaration):
         return list(node.parameters)
     columns = [name for each in node.body if isinstance(each, n.Cases) for name in each.columns]
-    return [*(loop.name for loop in node.loops), *columns]
+    return [*(name for loop in node.loops for name in bound_names(loop.name)), *columns]
 
 
 def _check_binding(

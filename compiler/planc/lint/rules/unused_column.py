@@ -15,6 +15,7 @@ from planc.lint.name_usage import used_names
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import File
 from planc.syntax import nodes as n
+from planc.syntax.variables import bound_names
 
 
 @rule(
@@ -43,7 +44,8 @@ def check(file: File) -> Iterator[Finding]:
         later = used_names([loop.values for loop in node.loops])
         tables = [each for each in node.body if isinstance(each, n.Cases)]
         titles = used_names([node.title])
-        names = [(loop.name, "the loop variable") for loop in node.loops]
+        variables = (name for loop in node.loops for name in bound_names(loop.name))
+        names = [(name, "the loop variable") for name in variables]
         for table in tables:
             if table.path is not None:
                 yield from _unread_file(file, table, read)

@@ -7,7 +7,7 @@ It consists of tuples, and two forms are equal exactly if they have the same mea
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
@@ -180,6 +180,8 @@ class Canonicalizer:
         if op in _ARITHMETIC and (known := _known_numbers(operands)):
             with suppress(ArithmeticError):
                 return ("=", part.type, number(fold(op, *known)))
+        if op == "chain":
+            return ("and", *ordered(tuple(self.of(each, env) for each in _links(part))))
         if op in _MIRRORED:
             op, operands = _MIRRORED[op], operands[::-1]
         if op in ("and", "or"):
@@ -198,6 +200,16 @@ class Canonicalizer:
             members = (inner for each in arguments for inner in members_of(each))
             return ("apply", "group", None, ordered(tuple(members)))
         return ("apply", part.function, part.by, arguments)
+
+    def comprehension(self, part: m.Comprehension, env: Env) -> Form:
+        """Number the names of the loops. The filters keep their order, as one may guard another."""
+        loops = []
+        for loop in part.loops:
+            values = self.of(loop.values, env)
+            taken = (form[1] for form in env.values() if form[0] == "item")
+            env = {**env, loop.name: ("item", max(taken, default=0) + 1)}
+            loops.append((values, self.of(loop.conditions, env)))
+        return ("Comprehension", tuple(loops), self.of((part.field_name, part.item), env))
 
     def template(self, part: m.Template, env: Env) -> Form:
         found: list[Form] = []
@@ -358,6 +370,14 @@ class Canonicalizer:
         return (*form, ordered(self.of(split_transitions(part), env)))
 
 
+def _links(chain: m.Operator) -> Iterator[m.Operator]:
+    """Yield the comparisons of a chain."""
+    terms = chain.operands
+    for left, symbol, right in zip(terms[::2], terms[1::2], terms[2::2], strict=False):
+        assert isinstance(symbol, m.Constant)
+        yield chain.changed(op=symbol.value, operands=(left, right))
+
+
 def _tests_presence(part: m.Operator) -> bool:
     """Return whether an operator asks for a real field, so that `r.value` is never `r`."""
     return part.op in ("or_none", "or_else") or any(each.type == "none" for each in part.operands)
@@ -381,6 +401,7 @@ _CONVERTERS: dict[type[Part], Callable[[Canonicalizer, Any, Env], Form]] = {
     m.NodeReference: Canonicalizer.node,
     m.Operator: Canonicalizer.operator,
     m.Apply: Canonicalizer.apply,
+    m.Comprehension: Canonicalizer.comprehension,
     m.Template: Canonicalizer.template,
     m.Bind: Canonicalizer.bind,
     m.ClientCall: Canonicalizer.call,

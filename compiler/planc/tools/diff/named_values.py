@@ -46,7 +46,9 @@ def _only_names(line: Line, later: list[Line]) -> bool:
 def _is_evaluated_once(statement: m.Statement) -> bool:
     """Return whether a line evaluates all its parts at once, and fails if one has no value."""
     for part in m.walk(statement):
-        if isinstance(part, m.Conditional) or getattr(part, "op", "") in ("or", "or_none"):
+        if isinstance(part, m.Conditional | m.Comprehension):
+            return False
+        if getattr(part, "op", "") in ("or", "or_none", "or_else", "chain"):
             return False
     match statement:
         case m.Expect(expectation=m.ExpectCondition(window=None) | m.ExpectPython()):

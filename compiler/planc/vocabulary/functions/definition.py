@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 from inspect import cleandoc
 
@@ -30,6 +31,18 @@ class FunctionDefinition:
     """Whether it asks the nodes, which takes time."""
     by: bool = False
     """Whether `by FIELD` may follow: count(leaders(store) by term)."""
+    optional: int = 0
+    """The number of last parameters that may be left out."""
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """The names by which a call can pass arguments: those of `usage`, in lower case."""
+        # The first argument of `range` is its stop if it is the only one.
+        return (
+            ()
+            if self.variadic or self.optional > 1
+            else tuple(re.findall(r"\w+", self.usage.lower())[1:])
+        )
 
     @property
     def name(self) -> str:

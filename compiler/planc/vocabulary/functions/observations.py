@@ -48,6 +48,7 @@ DEFINITIONS = (
         "Returns `host:port`. The port is optional if the node has only one.",
         'expect endpoint(shop, http) == "{shop.ip}:8000"',
         needs="world",
+        optional=1,
     ),
     FunctionDefinition(
         "url(T, PORT)",
@@ -57,6 +58,7 @@ DEFINITIONS = (
         " is optional if the node has only one.",
         'expect http GET "{url(shop)}/health" has code == 200',
         needs="world",
+        optional=1,
     ),
     FunctionDefinition(
         "file(T, PATH)",

@@ -37,6 +37,7 @@ DEFINITIONS = (
         expect today(7, "%Y-%m-%d") > today(0, "%Y-%m-%d")
         expect today(7, "%w", "Tuesday") == "2"
         """,
+        optional=1,
     ),
     FunctionDefinition(
         "url_encode(x)",

@@ -68,16 +68,89 @@ DEFINITIONS = (
         "expect all(nodes(store).running)",
     ),
     FunctionDefinition(
-        "sorted(x)",
-        ("list",),
+        "sorted(x, reverse)",
+        ("list", "bool"),
         "list",
-        "Returns a list in ascending order. Records need a field to sort by.",
+        "Returns a list in ascending order, unless `reverse` is true."
+        " Records need a field to sort by.",
         """
         expect sorted([2, 1]) == [1, 2]
+        expect sorted([1, 2], reverse = true) == [2, 1]
         let orders = [{ price: 9 }, { price: 4 }]
         expect sorted(orders by price).price == [4, 9]
         """,
         by=True,
+        optional=1,
+    ),
+    FunctionDefinition(
+        "reversed(x)",
+        ("list",),
+        "list",
+        "Returns the items of a list from the last to the first.",
+        "expect reversed([1, 2]) == [2, 1]",
+    ),
+    FunctionDefinition(
+        "enumerate(x, start)",
+        ("list", "number"),
+        "list",
+        "Returns a pair of its position and the item for each item. It counts"
+        " from `start`, or from 0.",
+        'expect enumerate(["a", "b"]) == [[0, "a"], [1, "b"]]',
+        optional=1,
+    ),
+    FunctionDefinition(
+        "zip(x, ...)",
+        ("list",),
+        "list",
+        "Returns the first items of some lists, then their second items, until the shortest ends.",
+        'expect zip([1, 2], ["a", "b"]) == [[1, "a"], [2, "b"]]',
+        variadic=True,
+    ),
+    FunctionDefinition(
+        "range(start, stop, step)",
+        ("number", "number", "number"),
+        "list",
+        "Returns the whole numbers from `start` up to `stop`, which is left out."
+        " `range(stop)` starts at 0.",
+        "expect range(3) == [0, 1, 2] and range(5, 0, -2) == [5, 3, 1]",
+        optional=2,
+    ),
+    FunctionDefinition(
+        "list(x)",
+        ("any",),
+        "list",
+        "Returns the numbers of a range, the characters of a string, or the names of a record.",
+        'expect list(1..3) == [1, 2, 3] and list("ab") == ["a", "b"]',
+    ),
+    FunctionDefinition(
+        "dict(x)",
+        ("any",),
+        "record",
+        "Returns the record of some pairs of a name and a value.",
+        'expect dict(zip(["a"], [1])) == { a: 1 }',
+    ),
+    FunctionDefinition(
+        "abs(x)",
+        ("any",),
+        "any",
+        "Returns a number or a quantity without its sign.",
+        "expect abs(1s - 3s) == 2s",
+    ),
+    FunctionDefinition(
+        "round(x, ndigits)",
+        ("any", "number"),
+        "any",
+        "Returns the nearest whole number, or one with `ndigits` decimals."
+        " A half goes to the even side.",
+        "expect round(2.5) == 2 and round(1.26, 1) == 1.3",
+        optional=1,
+    ),
+    FunctionDefinition(
+        "bool(x)",
+        ("any",),
+        "bool",
+        "Returns whether a value is other than `none`, `false`, 0 and empty.",
+        'expect bool("a") and not bool([])',
     ),
     FunctionDefinition(
         "first(x)",

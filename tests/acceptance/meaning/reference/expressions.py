@@ -16,11 +16,15 @@ from .truth import Incomplete, Invalid, Range, are_same, compare, is_true, quant
 
 UNITS = {"ms": 1, "s": 1000, "%": Fraction(1, 100), "/s": 1}
 ARITHMETIC = {"+": operator.add, "-": operator.sub, "*": operator.mul}
+ARITHMETIC |= {"//": operator.floordiv, "%": operator.mod, "**": operator.pow}
 FUNCTIONS = {
     "all": lambda items: quantify(items, decisive=False),
     "any": lambda items: quantify(items, decisive=True),
     "count": len,
+    "abs": abs,
     "leader": leader,
+    "len": len,
+    "reversed": lambda items: items[::-1],
     "max": max,
     "min": min,
     "nodes": nodes_in,
@@ -105,8 +109,20 @@ def evaluate(expression, names):
             function=n.Name(id="all" | "any" | "count" as word),
             arguments=[n.Binary() | n.Unary() as condition],
         ) if condition.op not in ARITHMETIC:
-            truths = for_each_item(condition, names)
-            return sum(truths) if word == "count" else names[f"{word}()"].value(truths)
+            return quantified(word, condition, for_each_item(condition, names))
+        case n.Call(
+            function=n.Name(id="all" | "any" as word), arguments=[n.Comprehension() as each]
+        ):
+            return quantified(word, each.item, rounds(each.loops, names))
+        case n.Comprehension(item=item, loops=loops, key=None):
+            return [evaluate(item, each) for each in rounds(loops, names)]
+        case n.Comprehension(item=item, loops=loops, key=key):
+            return {evaluate(key, each): evaluate(item, each) for each in rounds(loops, names)}
+        case n.Slice(value=whole, start=start, stop=stop, step=step):
+            return value(whole)[slice(*(each and value(each) for each in (start, stop, step)))]
+        case n.Chain(operands=operands, ops=ops):
+            pairs = itertools.pairwise(map(value, operands))
+            return all(compare(op, *pair) for op, pair in zip(ops, pairs, strict=True))
         case n.Call(function=function, arguments=arguments):
             return names[f"{function.id}()"].value(*map(value, arguments))
         case n.Conditional(condition=condition, then=then, otherwise=otherwise):
@@ -147,14 +163,46 @@ def calculate(symbol, left, right):
     return [node for node in nodes_in(left) if node not in nodes_in(right)]
 
 
+def bound(name, item):
+    """Return the variables that the names after `for` give to an item."""
+    if not isinstance(name, n.Unpacking):
+        return {name.id: Variable(item)}
+    pairs = zip(name.parts, item, strict=True)
+    return {word: each for pair in pairs for word, each in bound(*pair).items()}
+
+
+def rounds(loops, names):
+    """Return the names of each round of a comprehension."""
+    scopes = [names]
+    for loop in loops:
+        inner = (s | bound(loop.name, item) for s in scopes for item in evaluate(loop.values, s))
+        scopes = [s for s in inner if all(is_true(evaluate(e, s)) for e in loop.conditions)]
+    return scopes
+
+
+def quantified(word, condition, scopes):
+    """`all` and `any` stop at the item that decides them, even if a node before it is down."""
+    truths, is_complete = [], not isinstance(scopes, Incomplete)
+    for scope in scopes:
+        try:
+            truths.append(is_true(evaluate(condition, scope)))
+        except Down:
+            is_complete = False
+        if word != "count" and (word == "any") in truths:
+            break
+    if word == "count":
+        return sum(truths)
+    return quantify(truths if is_complete else Incomplete(truths), decisive=word == "any")
+
+
 def for_each_item(condition, names):
-    """Return a condition's truth for each item of the first list that it names."""
+    """Return the names for each item of the first list that a condition names."""
     expression, items = next(_lists_in(condition, names))
     if isinstance(expression, n.Name):
         scopes = [names | {expression.id: Variable(each)} for each in items]
     else:
         scopes = [names | {ITEM: Variable((expression, each))} for each in items]
-    return type(items)(is_true(evaluate(condition, each)) for each in scopes)
+    return type(items)(scopes)
 
 
 def _lists_in(expression, names):

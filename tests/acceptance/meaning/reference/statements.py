@@ -11,7 +11,17 @@ from dataclasses import dataclass, field
 from planc.syntax import nodes as n
 from planc.syntax.traversal import fields
 
-from .expressions import FUNCTIONS, FileName, Variable, decide, evaluate, send, variable, variables
+from .expressions import (
+    FUNCTIONS,
+    FileName,
+    Variable,
+    bound,
+    decide,
+    evaluate,
+    send,
+    variable,
+    variables,
+)
 from .flows import Flows
 from .histories import History
 from .ideal_system import TICK, Mock, Node, Undecided, Unspecified, clusters
@@ -150,7 +160,7 @@ class Interpreter:
                 holds = is_true(evaluate(condition, names))
                 yield from self.block(body if holds else otherwise or (), names)
             case n.For(name=name, values=values):
-                rounds = [names | {name.id: Variable(each)} for each in evaluate(values, names)]
+                rounds = [names | bound(name, each) for each in evaluate(values, names)]
                 yield from self.loop(statement, rounds)
             case n.RepeatTimes(times=times):
                 yield from self.loop(statement, [names] * evaluate(times, names))

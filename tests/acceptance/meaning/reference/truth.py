@@ -66,6 +66,10 @@ def compare(symbol, left, right):
             return not equal(left, right)
         case "contains":
             return contains(left, right)
+        case "starts with":
+            return left.startswith(right)
+        case "ends with":
+            return left.endswith(right)
         case "in":
             return is_in(left, right)
     if left is None or right is None:
@@ -76,6 +80,8 @@ def compare(symbol, left, right):
 
 
 def equal(left, right):
+    if {kind(left), kind(right)} == {Range, list}:
+        return equal(list(left), list(right))
     if Range in (kind(left), kind(right)):
         raise Invalid
     if left is None or right is None:

@@ -28,6 +28,7 @@ from planc.pipeline.build import Build
 from planc.syntax import nodes as n
 from planc.syntax.printer.generated_nodes import text
 from planc.syntax.traversal import substitute, walk, with_fields
+from planc.syntax.variables import bound_names
 from planc.vocabulary.keywords import TARGET_WORDS
 
 
@@ -44,7 +45,8 @@ class PlanNamespace:
         self._requested: set[str] = set()
         clusters = clusters_of(plan, scenario)
         self._nodes = Counter(each for cluster in clusters for each in cluster.node_names)
-        self._locals = {e.name.id for e in walk(node) if isinstance(e, n.Let | n.For | n.Cluster)}
+        binders = (e for e in walk(node) if isinstance(e, n.Let | n.For | n.Loop | n.Cluster))
+        self._locals = {name.id for each in binders for name in bound_names(each.name)}
         self.clusters = {
             e.name: e.name if e in scenario.own_clusters else self.name_of(self._symbol(e.key))
             for e in clusters

@@ -33,7 +33,7 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.fault_loops import is_fault_loop, passes
 from planc.syntax.traversal import substitute, walk, with_fields
-from planc.syntax.variables import definitions, with_clean_up_last, written_names
+from planc.syntax.variables import bound_names, definitions, with_clean_up_last, written_names
 
 
 def with_loads_at_top(
@@ -133,7 +133,8 @@ class _Unwrapper:
     def _inlined(self, call: n.FaultCall, block: n.FaultDeclaration) -> Sequence[n.Node]:
         """Return the statements of a block, after a `let` for each argument that can change."""
         self._written.update(names_in(block))
-        defined = {each.name.id for each in walk(block) if isinstance(each, n.Let | n.For)}
+        binders = (each for each in walk(block) if isinstance(each, n.Let | n.For))
+        defined = {name.id for each in binders for name in bound_names(each.name)}
         taken = self._uses[call.span].taken if call.span in self._uses else ()
         lets, values = [], {}
         for parameter, argument in zip(block.parameters, call.arguments, strict=True):
@@ -200,12 +201,11 @@ class _Unwrapper:
                 word = with_fields(_first(first.values), span=GENERATED)
                 return (n.Let(GENERATED, block.name, word), *first.body)
             case n.For(generated=None):
-                return (
-                    n.Let(GENERATED, block.name, _first(self._as_range(block.values))),
-                    *block.body,
-                )
+                return (*_lets(block.name, _first(self._as_range(block.values))), *block.body)
             case n.For():
-                return tuple(_independent(block.body, {block.name.id}))
+                return tuple(
+                    _independent(block.body, {each.id for each in bound_names(block.name)})
+                )
             case n.When() if block.span.start in self._constants:
                 return block.body if self._constants[block.span.start] else block.otherwise or ()
             case n.When() if not self._has_own_load:
@@ -266,6 +266,14 @@ def _with_values(statement: n.Node, values: Mapping[str, n.Node]) -> n.Node:
         statement,
         lambda e: values.get(e.id) if isinstance(e, n.Name) and id(e) not in kept else None,
     )
+
+
+def _lets(name: n.Name, item: n.Expr) -> list[n.Let]:
+    """Return the lines that give an item to the names after `for`."""
+    if not isinstance(name, n.Unpacking):
+        return [n.Let(GENERATED, name, item)]
+    parts = enumerate(name.parts)
+    return [let for at, each in parts for let in _lets(each, n.Index(GENERATED, item, number(at)))]
 
 
 def _first(values: n.Expr) -> n.Expr:

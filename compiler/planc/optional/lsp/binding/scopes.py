@@ -44,6 +44,10 @@ class ScopeRecorder:
 
     def local(self, node: n.Name, kind: str, whole: Any, first: int | None = None) -> None:
         """Define a name that is visible until the end of the innermost block."""
+        if isinstance(node, n.Unpacking):
+            for part in node.parts:
+                self.local(part, kind, whole, first)
+            return
         start = node.span.start
         self.scopes[-1].setdefault(node.id, Local(kind, start))
         if self.scopes[-1][node.id].start == start:

@@ -71,6 +71,17 @@ class StatementBinder(ScopeRecorder):
         self.block(node.body, node.span.end)
         self.close()
 
+    def comprehension(self, node: n.Comprehension) -> None:
+        """Visit the loops first, because their names are also visible in the item before them."""
+        for loop in node.loops:
+            self.visit(loop.values)
+            self.open(node.span.end)
+            self.local(loop.name, "loop", loop, first=node.span.start)
+            self.visit_all(loop.conditions)
+        self.visit_all((node.key, node.item))
+        for _ in node.loops:
+            self.close()
+
     def nested(self, node: n.Node) -> None:
         """Visit a statement with a block."""
         self.visit_children(node, "body", "otherwise", "workloads")
@@ -220,6 +231,7 @@ _HANDLERS: Mapping[type[n.Node], Any] = {
     n.Let: StatementBinder.let,
     n.Together: StatementBinder.together,
     n.For: StatementBinder.loop,
+    n.Comprehension: StatementBinder.comprehension,
     n.TitledPart: StatementBinder.nested,
     n.AfterScenario: StatementBinder.nested,
     **dict.fromkeys(
