@@ -301,6 +301,7 @@ from planc_runtime.plan.python_builtins import reversed_ as reversed_
 from planc_runtime.plan.python_builtins import round_ as round_
 from planc_runtime.plan.python_builtins import slice_ as slice_
 from planc_runtime.plan.python_builtins import zip_ as zip_
+from planc_runtime.plan.quantity_and_sql_helpers import exact_number as exact_number
 from planc_runtime.plan.quantity_and_sql_helpers import param as param
 from planc_runtime.plan.quantity_and_sql_helpers import quantity as quantity
 from planc_runtime.plan.quantity_and_sql_helpers import sql as sql

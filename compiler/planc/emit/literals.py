@@ -10,6 +10,8 @@ from __future__ import annotations
 import math
 import re
 
+from planc_vocabulary.decimals import LongNumber
+
 _SHORT_ESCAPES = {"\\": "\\\\", "\n": "\\n", "\r": "\\r", "\t": "\\t"}
 _NEEDS_NO_ESCAPE = re.compile(r"[ !#-&(-\[\]-~]*")
 
@@ -26,6 +28,8 @@ def number(value: int | float) -> str:
     """Print a number. Infinity and NaN have no literal and are rejected."""
     if isinstance(value, float) and not math.isfinite(value):
         raise ValueError(f"{value} has no literal")
+    if isinstance(value, LongNumber):
+        return f'planc.exact_number("{value.exact if value.is_endless else repr(value)}")'
     return repr(value)
 
 

@@ -8,6 +8,7 @@ from typing import Any
 
 from planc_runtime.plan.compound_expr import text
 from planc_runtime.plan.expr import Expr, var
+from planc_vocabulary.decimals import number_from
 
 
 def quantity(written: str) -> float:
@@ -15,6 +16,13 @@ def quantity(written: str) -> float:
     from planc_vocabulary.units import parse_quantity
 
     return parse_quantity(written)
+
+
+def exact_number(written: str) -> float:
+    """Return a number that no literal of Python has: "1.000000000000000001" or "1/3"."""
+    from fractions import Fraction
+
+    return number_from(Fraction(written))
 
 
 def sql(*parts: Any) -> Expr:

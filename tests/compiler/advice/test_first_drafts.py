@@ -63,7 +63,6 @@ scenario: warm_up() => use "unused.plan"
 scenario: steps "a" { let t = 1 }; steps "b" { call shop.drop(t) } => let t = none; steps "a" { set
 service: env TTL = "{lifetime}" => env TTL = "{param.lifetime}"
 service: env PORT = "{http}" => env PORT = "{port.http}"
-service: env URL = "{url(billing)}" => env URL = "{billing.url}"
 cluster: depends on postgres_nodes => use "planc/postgres"
 client: headers { A: "b", "X-Y": "z" } => header A "b"; header "X-Y" "z"
 client: me(t) GET "/me" returns json header A "{t}" => me(t) GET "/me" header A "{t}" returns json

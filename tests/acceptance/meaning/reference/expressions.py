@@ -15,7 +15,7 @@ from .ideal_system import Down, Node, Undecided, flat, leader, nodes_in, running
 from .truth import Incomplete, Invalid, Range, are_same, compare, is_true, quantify
 
 UNITS = {"ms": 1, "s": 1000, "%": Fraction(1, 100), "/s": 1}
-ARITHMETIC = {"+": operator.add, "-": operator.sub, "*": operator.mul}
+ARITHMETIC = {"+": operator.add, "-": operator.sub, "*": operator.mul, "/": Fraction}
 ARITHMETIC |= {"//": operator.floordiv, "%": operator.mod, "**": operator.pow}
 FUNCTIONS = {
     "all": lambda items: quantify(items, decisive=False),
@@ -80,6 +80,8 @@ def evaluate(expression, names):
     if ITEM in names and names[ITEM].value[0] == expression:
         return names[ITEM].value[1]
     match expression:
+        case n.Number(value=float() as decimal):
+            return Fraction(repr(decimal))
         case n.Number() | n.Bool():
             return expression.value
         case n.Quantity():
