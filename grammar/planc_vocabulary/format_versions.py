@@ -18,6 +18,8 @@ PADDED = 3
 """A line of history.jsonl with `padding`. Only such lines carry this version, so that earlier
 releases can read all other lines.
 """
+RUN_RECORD = 1
+"""record.jsonl."""
 EVENTS = 2
 """events.jsonl."""
 SUMMARY = 2

@@ -1,4 +1,4 @@
-"""The command `python -m planc_runtime.recheck HISTORY`, which checks a recorded history.
+"""The command `python -m planc_runtime.recheck PATH`, which judges a scenario or a history again.
 
 A verdict depends only on the history, so it can be computed again later, on another host, with a
 larger budget or with another model. The joined history of a plan is checked one scenario at a time.
@@ -46,6 +46,8 @@ from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.interfaces.exact_json import json_text, parse_json
 from planc_runtime.interfaces.text_conversion import head_lines
+from planc_runtime.recheck_scenario import recheck_scenario
+from planc_runtime.results.redaction import RECORD
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.final_read_properties import NEED_FINAL_READS_OF_EACH_NODE
 from planc_vocabulary.format_versions import UnsupportedVersion
@@ -93,6 +95,10 @@ def main(arguments: list[str] | None = None) -> int:
         if options.list:
             print("\n".join(_listed()))
             return 0
+        if options.history.is_dir():
+            if _judges_scenario(options):
+                return recheck_scenario(options.history, as_json=options.format == "json")
+            options.history /= "history.jsonl"
         wanted = _properties(options.property or ())
         importing = Import(options.ignore, verbatim=":" in (options.model or ""))
         histories = read(options.history, keyed=_KEYED[options.keyed], importing=importing)
@@ -124,6 +130,17 @@ def main(arguments: list[str] | None = None) -> int:
     if EVERY in (options.property or ()):
         return 0 if Result.PASSED in results and Result.FAILED not in results else 1
     return 0 if all(result is Result.PASSED for result in results) else 1
+
+
+def _judges_scenario(options: argparse.Namespace) -> bool:
+    """An option asks about the history alone, and an earlier release has stored nothing else."""
+    usual = vars(_parser().parse_args([str(options.history), "--format", options.format]))
+    if vars(options) != usual:
+        return False
+    has_record: bool = (options.history / RECORD).exists()
+    if not has_record and options.format == "text":
+        print(f"note: the folder has no {RECORD}, so only one property of its history is checked")
+    return has_record
 
 
 def _parser() -> argparse.ArgumentParser:

@@ -6,7 +6,8 @@ from contextlib import closing
 
 import pytest
 
-from planc_runtime.engine.evidence.baseline_store import BaselineStore, Runs
+from planc_runtime.engine.evidence.baseline_store import NO_RUNS, BaselineStore
+from planc_runtime.engine.record.entries import BaselineRuns
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
@@ -47,8 +48,8 @@ def test_a_baseline_of_a_later_release_is_not_written_over(tmp_path):
     path.write_text(text)
     kept = BaselineStore(path, "here", renew=False, may_save=True)
 
-    assert kept.read() == Runs()
-    assert "newer planc" in kept.save(Runs(0.5, ((1.0,),)))
+    assert kept.read() == NO_RUNS
+    assert "newer planc" in kept.save(BaselineRuns(0.5, ((1.0,),)))
     assert path.read_text() == text
 
 

@@ -6,8 +6,10 @@ run, and each component receives only the components that it uses. The import co
 pyproject.toml lists the layers.
 
 `run.py` executes the runs of a scenario, and `attempts/` decides which those are.
-`statements/` interprets the scenario's body, `loads/` runs its
-workloads, `evidence/` sends the requests that checks need, and `judge/` and `recovery/` judge
-the result. `state/` and `nodes/` hold the state of the run. Faults are injected by
+`statements/` interprets the scenario's body, and `loads/` runs its workloads. What they do and
+claim goes into the `record/`. The `judge/` derives the results from that, and `evidence/` sends the
+requests that it needs. `watches/` and `recovery/` have the checks that look at the running system.
+`summary/` builds the summary, to which `explain/` adds the accounts of failures.
+`state/` and `nodes/` hold the changing state of the run. Faults are injected by
 `planc_runtime/faults`, which does not import the engine.
 """

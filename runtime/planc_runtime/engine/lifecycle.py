@@ -13,9 +13,8 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.control_hooks import ControlHooks
-from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
 from planc_runtime.engine.explain.idle_clusters import describe_idle_clusters
-from planc_runtime.engine.judge.exposure import Reach
+from planc_runtime.engine.explain.reach import Reach
 from planc_runtime.engine.monitor.monitors import Monitors
 from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
 from planc_runtime.engine.nodes.template_rendering import number
@@ -37,7 +36,6 @@ from planc_runtime.engine.summary.outcome import ScenarioOutcome
 from planc_runtime.engine.summary.recorded_tokens import recorded_tokens
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.watches.crash_loops import CrashLoops
-from planc_runtime.engine.watches.hand_back_check import check_hand_back
 from planc_runtime.errors import (
     Aborted,
     Inconclusive,
@@ -53,6 +51,7 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.capability_checks import fault_kinds_in, needed_by, require, require_hook
 from planc_runtime.faults.uninterruptible import GRACE, POD_GRACE, PROTECTION, Protection
 from planc_runtime.history.session_links import write_links
+from planc_runtime.interfaces.external_nodes import HandsBack
 from planc_runtime.interfaces.targets import ManagesPods
 from planc_runtime.plan.scenario import bound
 from planc_runtime.results.known_secrets import SECRETS
@@ -61,6 +60,7 @@ from planc_runtime.results.summary import ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, is_judged
 
 if TYPE_CHECKING:
+    from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
     from planc_runtime.engine.startup.mock_server import MockServers
 
 
@@ -88,9 +88,9 @@ class Lifecycle:
     missed_deadlines: MissedDeadlines
     recovery: Recovery
     reach: Reach
+    replica_survey: Callable[[], ReplicaSurvey]
     hold: Callable[[Mapping[str, Any]], Awaitable[None]] | None = None
     """Keeps the cluster up after the verdict."""
-    replica_survey: ReplicaSurvey | None = None
 
     async def run(self, parameters: Mapping[str, Any]) -> None:
         completed = False
@@ -118,8 +118,9 @@ class Lifecycle:
                     self._mention_project_files()
                 finally:
                     self._store()
-                if completed and await self.missed_deadlines.finish(self.recorder.summary):
-                    self.outcome.explain_again()
+                has_failed = self.recorder.summary.verdict is ScenarioVerdict.FAILED
+                if completed and has_failed and await self.missed_deadlines.finish():
+                    self.outcome.summarize()
                 if self.hold is not None:
                     await self.hold(parameters)
             finally:
@@ -209,17 +210,25 @@ class Lifecycle:
             self.recorder.end_scenario = None
 
     async def _run_statements(self, parameters: Mapping[str, Any]) -> None:
-        declaration = self.config.declaration
         try:
-            await declaration.body(self.interpreter, **bound(declaration, parameters))
+            await self._run_and_settle(parameters)
         except (StepFailed, Inconclusive) as error:
             explained = Aborted | KnownSymptom | Overloaded | UnusableSuite | UserCodeFailed
             if not isinstance(error, explained):
                 await self.interpreter.explain_failed_step()
             raise
         await self.interpreter.end_body()
-        for revise in self.recorder.notes.provisional:
-            revise()
+        for look_again in self.recorder.notes.provisional:
+            look_again()
+
+    async def _run_and_settle(self, parameters: Mapping[str, Any]) -> None:
+        """A step that fails must not keep the lines above it from their results."""
+        declaration = self.config.declaration
+        try:
+            await declaration.body(self.interpreter, **bound(declaration, parameters))
+        except (PlancError, AssertionError):
+            await self.interpreter.settle()
+            raise
 
     async def _heal(self, *, completed: bool) -> None:
         """Heal all faults that are still active."""
@@ -241,13 +250,14 @@ class Lifecycle:
             unreached = await self.recovery.check_at_end()
             self.reach.record(self.recovery.restarted_nodes.counts())
         await self.crash_loops.check()
-        await check_hand_back(
-            self.topology.world, self.config.declaration, self.recorder.summary, self.faults
-        )
+        if isinstance(world := self.topology.world, HandsBack):
+            from planc_runtime.engine.watches.hand_back_check import check_hand_back
+
+            await check_hand_back(world, self.config.declaration, self.recorder, self.faults)
         if completed:
             await self.recovery.commands.verify_passes()
-            if self.replica_survey is not None:
-                await self.replica_survey.complete_accounts()
+            if self.recorder.has_failed:
+                await self.replica_survey().ask_replicas()
         self.outcome.conclude(unreached)
         if self.recorder.summary.verdict is ScenarioVerdict.FAILED:
             self.recorder.announce_failures()
@@ -290,8 +300,8 @@ class Lifecycle:
             self.oplog.history.write_jsonl(path)
             links = session_links(self.oplog.history, self.outcome.phases.workloads)
             write_links(links, self.config.folder)
-        if self.replica_survey is not None:
-            self.replica_survey.store(self.config.folder)
+        if self.recorder.has_failed:
+            self.replica_survey().store(self.config.folder)
         if not verdict_only:
             self.monitors.store(self.topology.nodes(), summary.faults)
 

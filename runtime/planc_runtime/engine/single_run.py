@@ -22,8 +22,10 @@ from planc_runtime.backend_support.seat import Seat
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.clients.issued_tokens import tokens_in_log
+from planc_runtime.engine.judge.docket import Docket
 from planc_runtime.engine.loads.broken_loads import refuse_broken_load, remember_broken_load
 from planc_runtime.engine.options import Options
+from planc_runtime.engine.record.stored_record import write_record
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import (
     copy_plan,
@@ -54,6 +56,7 @@ from planc_runtime.plan.project_root import ProjectRoot
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
+from planc_runtime.results.redaction import RECORD
 from planc_runtime.results.sealing import seal
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary import run_budget
@@ -144,6 +147,11 @@ def _run_in(
         summary.time_use = stopwatch.time_use() if is_real else None
         with writing(folder):
             summary.write(folder)
+            if not (options.verdict_only and summary.verdict is ScenarioVerdict.PASSED):
+                write_record(notes.docket.record, folder)
+                notes.accounts.credentials.file(folder / RECORD)
+        # The notes outlive the run, and must not keep its history in memory.
+        notes.docket = Docket()
         # Only the logs of a further stack are kept, so its data need not be searched for secrets.
         if summary.verdict is ScenarioVerdict.PASSED or options.stack > 1:
             remove_data(folder)

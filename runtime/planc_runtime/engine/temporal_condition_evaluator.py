@@ -362,7 +362,7 @@ class Conditions:
         except asyncio.CancelledError:
             if cause := self.extender.overload.explain_delay(since):
                 text = f"{describe(condition)} was not true after {within:g} s, but {cause}"
-                self.recorder.summary.reasons.append(Reason(kind=ResultKind.OVERLOAD, text=text))
+                self.recorder.doubt(Reason(kind=ResultKind.OVERLOAD, text=text))
             raise
 
     async def stays(

@@ -83,6 +83,22 @@ class ActiveFault:
         is_applied = self.record.hold is not InjectionStatus.SKIPPED
         return is_applied and self.kind not in HEALING_FAULTS
 
+    @property
+    def window(self) -> FaultWindow | None:
+        """Its time window, unless it was skipped or takes no time."""
+        record = self.record
+        if record.hold is InjectionStatus.SKIPPED or self.kind in INSTANT_FAULTS:
+            return None
+        return FaultWindow(
+            record.name,
+            record.start,
+            record.end,
+            tuple(record.targets),
+            record.line,
+            tuple(dict.fromkeys(node.cluster for node in self.nodes if node.cluster)),
+            self.kind in _RESTARTING and self.cause is None,
+        )
+
 
 @dataclass(slots=True)
 class ActiveFaults:
@@ -399,20 +415,7 @@ class ActiveFaults:
 
     def windows(self) -> list[FaultWindow]:
         """Return the time windows of the faults that were applied."""
-        return [
-            FaultWindow(
-                injected.record.name,
-                injected.record.start,
-                injected.record.end,
-                tuple(injected.record.targets),
-                injected.record.line,
-                tuple(dict.fromkeys(node.cluster for node in injected.nodes if node.cluster)),
-                injected.kind in _RESTARTING and injected.cause is None,
-            )
-            for injected in self.all
-            if injected.record.hold is not InjectionStatus.SKIPPED
-            and injected.kind not in INSTANT_FAULTS
-        ]
+        return [window for each in self.all if (window := each.window)]
 
 
 async def _await_handles(injected: ActiveFault) -> None:

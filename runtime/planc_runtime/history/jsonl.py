@@ -59,7 +59,7 @@ def encode(operation: Operation) -> str:
         if type(each) is str and len(each) >= LARGE and (short := shortened(values)):
             row |= {**short, "version": PADDED}
             break
-    return json_text(row, ensure_ascii=False, separators=(",", ":"), default=_plain)
+    return json_text(row, ensure_ascii=False, separators=(",", ":"), default=plain_value)
 
 
 def decode(line: str) -> Operation:
@@ -101,7 +101,7 @@ def _error_class(name: Any) -> ReplyClass | None:
     return None if name is None else ReplyClass(name)
 
 
-def _plain(value: object) -> object:
+def plain_value(value: object) -> object:
     """Convert a value that JSON cannot represent, deterministically and without memory
     addresses.
     """

@@ -6,8 +6,8 @@ only some runs would get a second chance to hide.
 
 from __future__ import annotations
 
-from planc_runtime.engine.judge.overload_correction import REACHED
 from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE, STARVED_SHARE
+from planc_runtime.engine.record.facts import REACHED
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.results.repetition_rule import Disturbance, is_repeated_alone
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict

@@ -2,8 +2,8 @@
 
 Nodes write their logs themselves, and checkers need the real responses, so the files are redacted
 in their private folder when a run has ended. Each byte becomes `*`, which keeps offsets into the
-files valid. In a history, each secret also gets a number, as in `*12*****`, so that equal values
-stay equal and different values stay different.
+files valid. In a history and its record, each secret also gets a number, as in `*12*****`, so that
+equal values stay equal and different values stay different.
 """
 
 from __future__ import annotations
@@ -23,7 +23,9 @@ from planc_host.atomic_files import editing_copy
 from planc_runtime.interfaces.exact_json import json_text, parse_json
 from planc_runtime.results.secret_search import SecretSearch
 
-_HISTORY = "history.jsonl"
+RECORD = "record.jsonl"
+_NUMBERED = ("history.jsonl", RECORD)
+"""The files whose values a judge compares. Those of one folder share their numbers."""
 _OWN_WORD = re.compile("[a-z_-]{1,15}")
 _STRUCTURAL_KEYS = frozenset(
     ("backend", "f", "kind", "phase", "severity", "skip", "state", "type", "verdict")
@@ -38,9 +40,11 @@ def _stars(secret: bytes) -> bytes:
     return b"*" * len(secret)
 
 
-def _numbered_stars(content: bytes) -> _Mask:
+def _numbered_stars(folder: Path) -> _Mask:
     """Return a mask that numbers the secrets as it meets them, which tells nothing about them."""
     numbers: dict[bytes, int] = {}
+    files = filter(Path.is_file, (folder / name for name in _NUMBERED))
+    content = b"\n".join(each.read_bytes() for each in files)
     # A runner pod masks a history again, with secrets of its own.
     first = 1 + max(map(int, re.findall(rb"\*(\d{1,9})\*", content)), default=0)
 
@@ -53,6 +57,7 @@ def _numbered_stars(content: bytes) -> _Mask:
 class Redactor:
     def __init__(self, values: Iterable[str] = ()) -> None:
         self._search = SecretSearch()
+        self._numbering: dict[Path, _Mask] = {}
         self.add(values)
 
     def add(self, values: Iterable[str]) -> None:
@@ -90,6 +95,7 @@ class Redactor:
 
     def folder(self, folder: Path) -> bool:
         """Redact every file below a folder, and return whether any had a secret."""
+        self._numbering.clear()
         walked = os.walk(folder) if self else ()
         changed = [self.file(Path(parent, name)) for parent, _, names in walked for name in names]
         return any(changed)
@@ -145,7 +151,9 @@ class Redactor:
         """Redact only strings, because digits or a word of a value can also be JSON syntax."""
         content = path.read_bytes()
         records = content.splitlines() if path.suffix == ".jsonl" else [content]
-        mask = _numbered_stars(content) if path.name == _HISTORY else _stars
+        if path.name in _NUMBERED and path.parent not in self._numbering:
+            self._numbering[path.parent] = _numbered_stars(path.parent)
+        mask = self._numbering[path.parent] if path.name in _NUMBERED else _stars
         lines = [
             json_text(self.data(parse_json(each), mask)).encode()
             if self._search.is_in(each)

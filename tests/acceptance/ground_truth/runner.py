@@ -20,6 +20,7 @@ from planc_runtime.engine.strategy import Strategy
 from planc_runtime.optional.controls.wiring import control_strategy
 from planc_runtime.plan.sourcemap import module_map
 from planc_runtime.results.summary import ScenarioSummary
+from support.rechecks import require_same_on_recheck
 
 from .services.reference import EXPOSED
 
@@ -74,5 +75,6 @@ def run_plan(
         options = Options(backend, seed=seed, reports=project / "reports", strategy=strategy)
         summary, folder = run_scenario(names[name].planc_scenario, {}, options, Test(name))
     require_no_contradiction(folder)
+    require_same_on_recheck(folder)
     logs = (folder / node.log for node in summary.nodes)
     return Run(summary, any(EXPOSED in log.read_text() for log in logs if log.is_file()))

@@ -14,6 +14,7 @@ from tests.acceptance.auditor import require_no_contradiction
 
 from planc_runtime.checkers import HISTORY_CHECKS
 from support import launch
+from support.rechecks import require_same_on_recheck
 
 ROOT = Path(__file__).parents[3]
 SUITE = ROOT / "plans" / "guarantees"
@@ -36,6 +37,7 @@ def run(reports: Path, *what: str, on: str = "sim") -> dict[str, str]:
     found = [json.loads(path.read_text()) for path in reports.glob("**/scenarios/*/summary.json")]
     assert found, done.stdout + done.stderr
     require_no_contradiction(reports)
+    require_same_on_recheck(reports)
     return {each["title"]: each["verdict"] + each["because"] for each in found}
 
 

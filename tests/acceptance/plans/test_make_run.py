@@ -10,6 +10,8 @@ from xml.etree import ElementTree
 import pytest
 from tests.acceptance.auditor import require_no_contradiction
 
+from support.rechecks import require_same_on_recheck
+
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
 
 ROOT = Path(__file__).parents[3]
@@ -46,6 +48,7 @@ def test_it_measures_coverage_runs_etcd_and_shows_a_lost_write(tmp_path: Path) -
     counts = [json.loads(each.read_bytes())["counts"] for each in summaries]
     assert counts == [{"passed": 2}, {"passed": 1}, {"failed": 1}], done.stdout
     require_no_contradiction(tmp_path)
+    require_same_on_recheck(tmp_path)
     coverage = ElementTree.parse(tmp_path / "_coverage/coverage.xml").getroot()
     assert float(coverage.attrib["line-rate"]) > 0.5
     story = done.stdout.partition("3 of 3")[2]

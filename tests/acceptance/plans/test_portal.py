@@ -9,6 +9,7 @@ import pytest
 from tests.acceptance.auditor import require_no_contradiction
 
 from support import launch
+from support.rechecks import require_same_on_recheck
 
 pytestmark = pytest.mark.process
 
@@ -31,6 +32,7 @@ def run(reports: Path, status: int, *options: str) -> list[tuple[str, str]]:
     )
     assert done.returncode == status, done.stdout + done.stderr
     require_no_contradiction(reports)
+    require_same_on_recheck(reports)
     found = (json.loads(path.read_text()) for path in reports.glob("**/scenarios/*/summary.json"))
     return [(each["verdict"], each["because"]) for each in found]
 

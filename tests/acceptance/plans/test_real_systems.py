@@ -14,6 +14,7 @@ from tests.acceptance.auditor import require_no_contradiction
 
 from support import launch
 from support.docker import require_engine
+from support.rechecks import require_same_on_recheck
 
 pytestmark = pytest.mark.system
 
@@ -135,5 +136,6 @@ def run(plan: str, scenario: str, reports: Path, *more: str, on: str = "local") 
     if found[0]["skip"]:
         pytest.skip(found[0]["because"])
     require_no_contradiction(reports)
+    require_same_on_recheck(reports)
     summary: dict[str, Any] = found[0]
     return summary

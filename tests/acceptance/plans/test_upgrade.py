@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from tests.acceptance.auditor import require_no_contradiction
 
+from support.rechecks import require_same_on_recheck
 from support.running import ran
 
 SUITE = Path(__file__).parents[3] / "plans" / "upgrade"
@@ -26,3 +27,4 @@ def test_the_example(
 
     assert [each.verdict for each in summaries] == [verdict] * 2
     require_no_contradiction(tmp_path / "reports")
+    require_same_on_recheck(tmp_path / "reports")

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.engine.judge import rejected_load
+from planc_runtime.engine.statements import first_success
 
 from .conftest import Project
 from .server import BASIC, TOKEN
@@ -65,16 +65,16 @@ def test_a_missing_variable_is_named(
 @pytest.fixture
 def _short_wait_for_success(monkeypatch: pytest.MonkeyPatch) -> None:
     """Shorten a fault's wait for a successful request, but begin it only after a rejection."""
-    withhold_fault = rejected_load.RejectedLoad.withhold_fault
+    withhold_fault = first_success.RejectedLoad.withhold_fault
 
-    async def after_a_rejection(load: rejected_load.RejectedLoad) -> None:
+    async def after_a_rejection(load: first_success.RejectedLoad) -> None:
         async with asyncio.timeout(30):
             while not any(each.error for each in load.oplog.history):  # noqa: ASYNC110
                 await asyncio.sleep(0.01)
         await withhold_fault(load)
 
-    monkeypatch.setattr(rejected_load.RejectedLoad, "withhold_fault", after_a_rejection)
-    monkeypatch.setattr(rejected_load, "FIRST_SUCCESS_TIMEOUT", 0.5)
+    monkeypatch.setattr(first_success.RejectedLoad, "withhold_fault", after_a_rejection)
+    monkeypatch.setattr(first_success, "FIRST_SUCCESS_TIMEOUT", 0.5)
 
 
 @pytest.mark.usefixtures("_short_wait_for_success")

@@ -22,18 +22,22 @@ MODULE = "planc_runtime.recheck"
 def main(arguments: Sequence[str]) -> int:
     parser = Parser(
         "recheck",
-        "Check a recorded history again, or a history from Jepsen.",
+        "Judge a stored scenario again, or check a history of planc or Jepsen.",
         examples=[
+            "planc recheck reports/store/scenarios/test_crash",
             "planc recheck reports/store/scenarios/test_crash/history.jsonl",
             "planc recheck history.edn --property serializable --seconds 600",
         ],
         statuses={
-            CLEAN: "every history passes",
-            FINDINGS: "a history fails, or its check is inconclusive",
+            CLEAN: "the scenario or every history passes",
+            FINDINGS: "the scenario or a history fails, or is inconclusive",
         },
     )
     parser.add_argument(
-        "history", metavar="HISTORY", nargs="?", help="a history.jsonl, or a Jepsen history"
+        "history",
+        metavar="PATH",
+        nargs="?",
+        help="a scenario's folder, a history.jsonl, or a Jepsen history",
     )
     parser.section("check")
     parser.option(
@@ -89,10 +93,10 @@ def main(arguments: Sequence[str]) -> int:
             "no history was given", "planc recheck reports/PLAN/scenarios/TEST/history.jsonl"
         )
     history = Path(options.history)
-    if not history.is_file():
+    if not any(map(Path.is_file, (history, history / "history.jsonl", history / "record.jsonl"))):
         raise UsageError(
             f"there is no history `{history}`",
-            "a run writes one per scenario: reports/PLAN/scenarios/TEST/history.jsonl",
+            "name the folder of a scenario, or reports/PLAN/scenarios/TEST/history.jsonl",
         )
     command = [sys.executable, "-m", MODULE, str(history)]
     for name in ("model", "workload", "keyed", "states", "seconds", "memory", "format"):

@@ -7,7 +7,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from planc_runtime.checkers.fencing import refused_stale_writes
 from planc_runtime.checkers.mutual_exclusion import is_granted, owner_of
 from planc_runtime.checkers.realtime_order import completion, invocation, precedes, was_refused
 from planc_runtime.detection_power.anomaly_types import InjectedAnomaly, RecordedRun
@@ -76,6 +75,8 @@ def repeated_tokens(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
 
 def late_writes(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
     """Make a refused write with a stale token succeed."""
+    from planc_runtime.checkers.fencing import refused_stale_writes
+
     for newer, stale in shuffled(list(refused_stale_writes(recorded.operations)), recorded.rng):
         accepted = replace(stale, outcome=Outcome.OK, value=newer.value, error=None)
         yield InjectedAnomaly("writes under an old token", [newer, accepted])

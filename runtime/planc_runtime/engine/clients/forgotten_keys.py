@@ -53,7 +53,7 @@ def mark_forgotten_keys(
     changes = _Changes(oplog.other_changes)
     changes.add(_Sent(client, o) for (client, _), calls in oplog.calls.items() for o in calls)
     changes.add(_Sent(loads[o.workload], o) for o in operations if o.workload in loads)
-    lag = _Lag(phases.timeline().faults, topology)
+    lag = _Lag(phases.whole_run().faults, topology)
     for read in (o for o in misses if FORGOTTEN not in o.extra and INTERNAL not in o.extra):
         writes = changes.surviving_writes(_Sent(loads[read.workload], read))
         if any(not lag.explains(write, read) for write in writes):

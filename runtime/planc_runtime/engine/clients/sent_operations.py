@@ -51,3 +51,8 @@ def is_read(client: Client, name: str) -> bool:
 def is_unauthorized(reply: Reply) -> bool:
     """Return whether a reply asks for a session, which a new client may lack."""
     return reply.fields.get("status") in (401, 403, "UNAUTHENTICATED", "PERMISSION_DENIED")
+
+
+def is_api(client: Client) -> bool:
+    """Return whether a client's server may limit a list without the plan asking for that."""
+    return client.over not in ("sql", "redis")

@@ -12,35 +12,20 @@ import hashlib
 import json
 import os
 import platform
-from collections.abc import Sequence
-from dataclasses import dataclass
 from math import nan
 from pathlib import Path
 
 from planc_host.system_calls.paths import text_or_empty
 from planc_host.system_calls.resources import usable_cpus
 from planc_runtime.backends.catalog import traits_of
+from planc_runtime.engine.record.entries import BaselineRuns
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.interfaces.backend import World
 from planc_vocabulary.format_versions import BASELINE, UnsupportedVersion, require_known
 
 FOLDER = Path(".planc", "baselines")
-NEEDED = 3
-"""The number of runs in a baseline."""
-
-
-@dataclass(frozen=True, slots=True)
-class Runs:
-    length: float = nan
-    """The length of a block in seconds."""
-    values: tuple[Sequence[float], ...] = ()
-    """The measure of each block, for each run."""
-    needed: int = NEEDED
-
-    @property
-    def enough(self) -> bool:
-        return len(self.values) >= self.needed
+NO_RUNS = BaselineRuns(nan, ())
 
 
 class BaselineStore:
@@ -53,24 +38,24 @@ class BaselineStore:
         self._not_saved = "" if may_save else ", because a bug is planted or a control is applied"
         """The reason why this run must not be stored. Empty if it may be."""
 
-    def read(self) -> Runs:
+    def read(self) -> BaselineRuns:
         """Return the stored runs, or none if the file is from another host or is invalid."""
         if self._renew:
-            return Runs()
+            return NO_RUNS
         try:
             data = json.loads(self.path.read_text(encoding="utf-8"))
             require_known(self.path.name, data, BASELINE)
             if data["machine"] != self._machine:
-                return Runs()
+                return NO_RUNS
             values = tuple(tuple(float(each) for each in run) for run in data["values"])
-            return Runs(float(data["length"]), values) if all(values) else Runs()
+            return BaselineRuns(float(data["length"]), values) if all(values) else NO_RUNS
         except UnsupportedVersion as newer:
             self._not_saved = f": {newer}"
-            return Runs()
+            return NO_RUNS
         except (OSError, ValueError, KeyError, TypeError):
-            return Runs()
+            return NO_RUNS
 
-    def save(self, runs: Runs) -> str:
+    def save(self, runs: BaselineRuns) -> str:
         """Write the runs atomically, and return a phrase that says whether this run was stored."""
         if self._not_saved:
             return f"not kept as a baseline{self._not_saved}"

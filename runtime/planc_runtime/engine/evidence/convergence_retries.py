@@ -7,19 +7,16 @@ caught up only when a series of reads, at one node after another, has no bad one
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable, Hashable
-from dataclasses import dataclass, field, replace
-from typing import NamedTuple
+from collections.abc import AsyncIterator, Awaitable, Callable
+from dataclasses import dataclass, field
 
-from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.evidence.final_reads import FinalReads
+from planc_runtime.engine.judge.needs import RepeatedCallReads, RepeatedReads
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.record.entries import CatchUp
 from planc_runtime.engine.state.wait_extender import WaitExtender
-from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.history import History
 from planc_runtime.history.windows import CONVERGENCE, SINGLE_NODE
-from planc_vocabulary.excuses import CATCH_UP
-from planc_vocabulary.result_kinds import ResultKind
 
 _FIRST_PAUSE = 0.05
 _LONGEST_PAUSE = 2.0
@@ -43,7 +40,7 @@ async def retries(topology: Topology, extender: WaitExtender, seconds: float) ->
         yield ""
     if cause := extender.overload.explain_delay(since):
         patience = extender.patience(since, seconds)
-        extender.summary.remarks.append(
+        extender.recorder.remark(
             f"the wait of {seconds:g} s for missing data was extended: {cause}"
         )
         while not patience.is_over(now()):
@@ -51,43 +48,11 @@ async def retries(topology: Topology, extender: WaitExtender, seconds: float) ->
             yield cause
 
 
-class CatchUp(NamedTuple):
-    """The course of the repetitions after a bad final read."""
-
-    seconds: float
-    relapses: int
-    """How often a bad read followed a good one."""
-    is_replicated: bool
-    bad_rounds: int = 0
-    delay: str = ""
-    """How busy the host was, if the reads were good only in the extra time."""
-
-    def added_to(self, verdict: Verdict) -> Verdict:
-        if verdict.result is not Result.FAILED:
-            lag = f"the first final reads were behind, and caught up after {self.seconds:.1f} s"
-            verdict = replace(verdict, measured=f"{verdict.measured}; {lag}")
-            if self.delay:
-                measured, kind = f"{verdict.measured}, but {self.delay}", ResultKind.OVERLOAD
-                return replace(verdict, result=Result.INCONCLUSIVE, measured=measured, kind=kind)
-            excuse = CATCH_UP.used(self.bad_rounds, reads="the final reads", seconds=self.seconds)
-            return verdict.excused_by(excuse)
-        evidence = list(verdict.evidence)
-        if self.relapses:
-            evidence.append("some repeated reads were good, but a bad one followed each time")
-        if self.is_replicated:
-            evidence.append(
-                f"the final reads were repeated for {self.seconds:.1f} s; "
-                "if the nodes need longer to converge, `wait` before the expectation"
-            )
-        return replace(verdict, evidence=evidence)
-
-
 @dataclass(frozen=True, slots=True)
 class Convergence:
-    """Checker wrapper that repeats failing final reads."""
+    """The repetitions of the checks that follow one change of the system."""
 
     topology: Topology
-    oplog: OperationLog
     final_reads: FinalReads
     extender: WaitExtender
     _waits: list[float] = field(default_factory=list)
@@ -98,30 +63,16 @@ class Convergence:
         self._waits.clear()
         self.final_reads.probe_lags.clear()
 
-    def with_probe_lag(self, verdict: Verdict) -> Verdict:
-        """Add the excuse to a pass whose final reads began only after missing data had appeared."""
-        if any(each.name == CATCH_UP.name for each in verdict.excuses):
-            return verdict
-        lags = self.final_reads.probe_lags
-        rounds, seconds = sum(each.rounds for each in lags), sum(each.seconds for each in lags)
-        reads = "the probes before the final reads"
-        return verdict.excused_by(CATCH_UP.used(rounds, reads=reads, seconds=seconds))
-
-    async def converged(self, check: Callable[[], Verdict]) -> Verdict:
-        """Return the verdict of a check, and repeat the final reads for as long as they fail it."""
-        verdict = check()
-        keys = earlier = self._suspect_keys(verdict)
-        if not keys:
-            return verdict
+    async def repeat_reads(self, need: RepeatedReads) -> CatchUp:
+        """Repeat the final reads of the keys that the judge finds behind."""
         from planc_runtime.engine.evidence.confirming_reads import ConfirmingReads
 
-        confirming = ConfirmingReads(self.final_reads)
+        confirming, keys, earlier = ConfirmingReads(self.final_reads), need.keys, need.keys
 
         def holds() -> bool:
-            nonlocal verdict, keys, earlier
+            nonlocal keys, earlier
             confirming.suspects |= keys
-            verdict = check()
-            keys, earlier = self._suspect_keys(verdict), keys
+            keys, earlier = need.keys_behind(), keys
             return not keys
 
         async def repeat() -> bool:
@@ -133,9 +84,23 @@ class Convergence:
             has_new_answer = await confirming.read(turn)
             return not has_new_answer or holds()
 
-        return (await self.catch_up(repeat, confirm)).added_to(verdict)
+        return await self._catch_up(repeat, confirm)
 
-    async def catch_up(
+    async def repeat_reads_of_calls(self, need: RepeatedCallReads) -> tuple[list[History], CatchUp]:
+        """Repeat the final reads of what calls wrote, and return the histories that count."""
+        counted: list[History] = []
+
+        async def is_good(turn: int | None = None) -> bool:
+            histories = await self.final_reads.read_called(turn)
+            shows_loss = need.shows_loss(histories)
+            # A node that does not answer a confirmation takes nothing away.
+            if turn is None or shows_loss:
+                counted[:] = histories
+            return not shows_loss
+
+        return counted, await self._catch_up(is_good, is_good)
+
+    async def _catch_up(
         self, repeat: Callable[[], Awaitable[bool]], confirm: Callable[[int], Awaitable[bool]]
     ) -> CatchUp:
         """Repeat bad reads until a series is good. Both functions read, and say if it is good."""
@@ -159,17 +124,3 @@ class Convergence:
                 return CatchUp(good_after, relapses, nodes > 1, rounds, delay)
         self._waits.append(now() - began)
         return CatchUp(waited + now() - began, relapses, is_replicated=nodes > 1)
-
-    def _suspect_keys(self, verdict: Verdict) -> set[Hashable]:
-        """Return the keys of a failure that depends on final reads."""
-        if verdict.result is not Result.FAILED:
-            return set()
-        proof = [self.oplog.history[index] for index in verdict.data.get("operations", ())]
-        finals = [o for o in proof if o.f == "final_read"]
-        if (
-            not finals
-            and verdict.data.get("lost")
-            and len(self.oplog.history.of_operation("final_read"))
-        ):
-            finals = proof
-        return {canonical(operation.key) for operation in finals}

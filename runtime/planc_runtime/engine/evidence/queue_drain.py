@@ -81,15 +81,13 @@ class QueueDrain:
             if not incomplete or are_accounted_for(self.oplog.history, self.faults.at_steps()):
                 if earlier_delay:
                     text = f"messages arrived only after {CONVERGENCE:g} s, but {earlier_delay}"
-                    self.extender.summary.reasons.append(
-                        Reason(kind=ResultKind.OVERLOAD, text=text)
-                    )
+                    self.extender.recorder.doubt(Reason(kind=ResultKind.OVERLOAD, text=text))
                 return
             earlier_delay = delay
             used = [node for _, e in incomplete for node in self.topology.nodes_of(e.cluster)]
             if dead := self.topology.all_dead(used):
                 remark = f"the wait for missing messages ended early, because {dead}"
-                self.extender.summary.remarks.append(remark)
+                self.extender.recorder.remark(remark)
                 return
             for queue, consumer in incomplete:
                 for endpoint in consumer.endpoints:

@@ -9,11 +9,11 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.evidence.key_reader import Arguments, KeyReader
+from planc_runtime.engine.record.entries import Holdings
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import PlancError
@@ -21,9 +21,6 @@ from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result
 from planc_runtime.history.witness import Replica, Witness
-
-if TYPE_CHECKING:
-    from planc_runtime.results.summary import ExpectationSummary
 
 FILE_NAME = "replica-reads.jsonl"
 _SURVEYED = 3
@@ -37,17 +34,17 @@ class ReplicaSurvey:
     final_reads: FinalReads
     reads: list[Operation] = field(default_factory=list)
 
-    async def complete_accounts(self) -> None:
-        """Add the replicas to the account of each failure in which a read has missed a write."""
-        results = self.final_reads.recorder.summary.expectations
-        first_of_line = {e.line: e for e in reversed(results) if e.result is Result.FAILED}
-        failed = [e for e in results if first_of_line.get(e.line) is e and e.witness]
-        for failure in failed[:_SURVEYED]:
-            witness = failure.witness
+    async def ask_replicas(self) -> None:
+        """Record what the replicas hold, for each failure in which a read has missed a write."""
+        docket = self.final_reads.recorder.docket
+        failed = [each for each in docket.findings if each.result is Result.FAILED]
+        first_of_line = {each.heading.line: each for each in reversed(failed)}
+        told = [e for e in failed if first_of_line[e.heading.line] is e and e.verdict.witness]
+        for failure in told[:_SURVEYED]:
+            witness = failure.verdict.witness
             if witness and witness.read_at is not None:
                 replicas = await self._replicas(witness, witness.read_at)
-                failure.witness = replace(witness, replicas=replicas)
-                _reword_if_not_lost(failure, replicas)
+                docket.append(Holdings(failure.number, tuple(replicas)))
 
     def store(self, folder: Path) -> None:
         if self.reads:
@@ -91,16 +88,3 @@ async def _ask_each_node(reader: KeyReader, arguments: Arguments) -> list[Operat
     with suppress(PlancError):
         await run_concurrently(trial.read([arguments], e, _RETRY) for e in reader.running_nodes)
     return trial.history.operations
-
-
-def _reword_if_not_lost(failure: ExpectationSummary, replicas: list[Replica]) -> None:
-    """Do not call a write lost while a replica has it."""
-    from planc_runtime.checkers.lost_writes import count_text
-    from planc_runtime.results.account_rows import stale_copy
-
-    counts = failure.data
-    # Only a check of messages also counts duplicates.
-    is_of_writes = "lost" in counts and "duplicated" not in counts
-    if is_of_writes and (stale := stale_copy(replicas)):
-        missing = count_text(counts["lost"], counts["acknowledged"])
-        failure.measured = f"{missing} missing; the first is {stale}"

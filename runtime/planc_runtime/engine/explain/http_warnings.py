@@ -5,35 +5,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from planc_runtime.engine.state.operation_log import OperationLog
-from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.operation import Operation, Outcome
-from planc_runtime.history.verdict import Concern
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.undecodable_body import CUT_BY_FAULT
-
-
-def undecodable_bodies(recorder: Recorder, oplog: OperationLog, phases: RunPhases) -> Iterator[str]:
-    """Yield a reason if a load received bodies that it could not decode, which may hide corruption.
-
-    A truncated body is ignored, because any crash can cause one.
-    """
-    loads = {each.name for each in phases.workloads}
-    if not loads or all(each.concern is Concern.SERVICE for each in recorder.summary.expectations):
-        return
-    found = [
-        o for o in oplog.history if o.error_class is ReplyClass.UNDECODABLE and o.workload in loads
-    ]
-    if found:
-        first = found[0]
-        yield (
-            f"{len(found):,} of the responses to {first.workload} could not be checked "
-            f"(`{first.f}`: {first.error}); make the service send valid bodies, or name such "
-            "responses with `unknown when` or `absent when`"
-        )
 
 
 def status_remarks(workload: Workload, operations: Sequence[Operation]) -> Iterator[str]:

@@ -14,6 +14,7 @@ from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Log, lines_of
 from planc_runtime.checkers.witnesses import witness_of
 from planc_runtime.clients.exchange_text import SHORTEST_CREDENTIAL
 from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.explain.accounts import QUOTING_FIELDS
 from planc_runtime.engine.explain.outage_sequel import describe_sequel
 from planc_runtime.engine.explain.violation_log_lines import line_about
 from planc_runtime.engine.nodes.cluster_links import linked_clusters
@@ -33,10 +34,9 @@ from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.story import Story
 from planc_runtime.results.story_builder import period_of, story_of
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary
-from planc_vocabulary.result_kinds import NODE, OPERATION, PERIOD, ResultKind
+from planc_vocabulary.result_kinds import NODE, OPERATION, ResultKind
 
 _LOG_LINES, _INNERMOST = 2, 3
-_QUOTING_FIELDS = {"evidence", "data", "witness", "story"}
 _RECENT = 5.0
 """The seconds before a failed step or an exit in which its cause is sought."""
 _EXITS = (ResultKind.UNEXPECTED_EXIT, ResultKind.CRASH_LOOP)
@@ -55,12 +55,15 @@ class StoryDetails:
     logs: Sequence[Log]
     logged_errors: Callable[[Sequence[Log], Period], list[str]]
 
+    def onset(self, failure: ExpectationSummary) -> list[float]:
+        """Return the times of the first request in an outage that a failure reports, if any."""
+        name = _operation_of(failure)
+        outage = self._last_failures(lambda each: each.called == name) if name else []
+        return [outage[0].invoked, outage[0].completed or outage[0].invoked] if outage else []
+
     def story(self, failure: ExpectationSummary) -> Story:
-        name = failure.data.get(UNRECOVERED, [failure.data.get(OPERATION)])[-1]
+        name = _operation_of(failure)
         errors = self.config.errors.ranked(0.0, lambda kind: kind.operation == name)
-        if name and (outage := self._last_failures(lambda each: each.called == name)):
-            first = outage[0]
-            failure.data[PERIOD] = [first.invoked, first.completed or first.invoked]
         story = story_of(failure, self.faults, errors or self.config.errors.ranked(0.0))
         if failure.kind is ResultKind.RACE:
             return story  # The errors in the logs are those of all the other trials.
@@ -106,10 +109,9 @@ class StoryDetails:
         if sequel := describe_sequel(outage, self.oplog.history, self.faults):
             story.found = [*story.found, sequel]
 
-    def mask_credentials(self, failures: Sequence[ExpectationSummary]) -> None:
+    def credentials(self, failures: Sequence[ExpectationSummary]) -> Redactor:
         """Checkers quote arguments and results without their names, which `excerpt` needs."""
-        fields = [each.model_dump(include=_QUOTING_FIELDS) for each in failures]
-        text = str(fields)
+        text = str([each.model_dump(include=QUOTING_FIELDS) for each in failures])
         # A quotation may be cut short, so the start of a value stands for it.
         starts = {text[at : at + SHORTEST_CREDENTIAL] for at in range(len(text))}
         quoted: dict[tuple[Client, str], dict[str, Sequence[Any]]] = defaultdict(dict)
@@ -122,11 +124,7 @@ class StoryDetails:
             # All keys of a load begin alike, and building each of their requests would be slow.
             likely = (e for value, e in calls.items() if value[: 2 * SHORTEST_CREDENTIAL] in text)
             redactor.add(self.clients.credentials(client, name, likely))
-        if redactor:
-            for failure, own in zip(failures, fields, strict=True):
-                masked = ExpectationSummary.model_validate(dict(failure) | redactor.data(own))
-                for name in own:
-                    setattr(failure, name, getattr(masked, name))
+        return redactor
 
     def period(self, failure: ExpectationSummary, story: Story) -> Period:
         """Return the time in which a log line or an exit may concern a failure."""
@@ -219,3 +217,8 @@ class StoryDetails:
 def _is_recorded_as(operation: Operation, call: Operation) -> bool:
     is_same = (operation.f, operation.args) == (call.f, call.args)
     return is_same and call.invoked <= operation.invoked <= (call.completed or inf)
+
+
+def _operation_of(failure: ExpectationSummary) -> str | None:
+    name: str | None = failure.data.get(UNRECOVERED, [failure.data.get(OPERATION)])[-1]
+    return name

@@ -1,1 +1,1 @@
-"""Judgement of the evidence: the result of each expectation, and the verdict of the scenario."""
+"""The judge: pure functions from a claim and the record to a result. See `dispatch.py`."""

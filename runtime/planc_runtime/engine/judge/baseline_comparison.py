@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from math import inf
-from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.measures import Measurement, counted, sampled
 from planc_runtime.checkers.measures.baseline_comparison import (
@@ -36,26 +36,23 @@ from planc_runtime.checkers.measures.time_slice_metrics import (
     values,
 )
 from planc_runtime.engine.judge.measured_runs import runs_of
+from planc_runtime.engine.judge.measures import judged
+from planc_runtime.engine.judge.needs import KeptBaseline, StoredBaseline, require
 from planc_runtime.engine.judge.overload_correction import OverloadCorrection
-from planc_runtime.engine.judge.selection import no_mark, timeline_of
-from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.judge.quantities import operations_of
+from planc_runtime.engine.judge.selection import MeasuredRuns, no_mark, timeline_of
+from planc_runtime.engine.record.claims import Measured, NoRegression
+from planc_runtime.engine.record.entries import BaselineRuns
+from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import NO_RESPONSE, Intervals, Timeline, Window, WindowKind
-from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.unit_formatting import show
-from planc_runtime.plan.ambiguous_names import stable_text
-from planc_runtime.plan.expectations import Measure, NotSlower
-from planc_runtime.plan.expr import value_of
 from planc_vocabulary.measures import MEASURES_BY_LABEL
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.evidence.baseline_store import BaselineStore, Runs
-
+NEEDED = 3
+"""The number of runs in a baseline."""
 RESULT = {
     Answer.NO_WORSE: Result.PASSED,
     Answer.WORSE: Result.FAILED,
@@ -65,8 +62,7 @@ RESULT = {
 
 @dataclass(frozen=True, slots=True)
 class Comparison:
-    measure: Measure
-    of: str | None
+    measure: Measured
     by: float
     """The fraction by which the measure may be worse."""
 
@@ -94,110 +90,82 @@ class Comparison:
         return least_operations(self.measure.name, self.measure.stat)
 
 
-@dataclass(frozen=True, slots=True)
-class Baselines:
-    """Checker that compares a measure with its baseline."""
+def judge_regression(claim: NoRegression, record: RunRecord) -> Verdict:
+    return judged(partial(_not_slower, claim, record), claim.measure, record, claim.name)
 
-    config: ScenarioConfig
-    world: World
-    context: EvalContext
-    recorder: Recorder
-    phases: RunPhases
 
-    def not_slower(
-        self, wanted: NotSlower, window: Window | None, correction: OverloadCorrection
-    ) -> Verdict:
-        """Compare a part of the run with its baseline, block by block."""
-        assert isinstance(wanted.measure, Measure)
-        scope, measure = self.context.scope(), wanted.measure
-        of = None if measure.of is None else str(value_of(measure.of, scope))
-        comparison = Comparison(measure, of, float(value_of(wanted.by, scope)))
-        if not supports_blocks(measure.name):
-            reason = (
-                f"a run has one {measure.name}: there is nothing to compare it with block by block"
-            )
+def _not_slower(claim: NoRegression, record: RunRecord, view: OverloadCorrection) -> Verdict:
+    """Compare a part of the run with its baseline, block by block."""
+    measure, whole = claim.measure, MeasuredRuns.of(record)
+    comparison, window = Comparison(measure, claim.by), measure.window or Window()
+    if not supports_blocks(measure.name):
+        reason = f"a run has one {measure.name}: there is nothing to compare it with block by block"
+        return Verdict(Result.INCONCLUSIVE, reason, comparison.wanted)
+    history = view.history(operations_of(measure, whole))
+    timeline = view.timeline(timeline_of(measure.workload, whole))
+    operations = counted(measure.name, with_absences(history.operations), measure.of)
+    try:
+        before, after = parts(comparison, operations, timeline, window)
+    except KeyError as missing:
+        return Verdict(Result.INCONCLUSIVE, no_mark(missing), comparison.wanted)
+    # A stored baseline has all the runs of its scenario, and is compared with all of them.
+    if before is not None and (runs := runs_of(measure, record)) != whole:
+        since = view.timeline(runs.span()).start
+        unjudged = [each for each in after.operations if each.intended >= since]
+        after = Part(unjudged, after.spans.within(since, inf))
+    caveat = _inconclusive_reason(before, after, operations, timeline, window)
+    if before is None:
+        verdict = _against_stored_runs(claim, record, after, caveat)
+    else:
+        verdict = within_one_run(comparison, before, after)
+    if caveat and verdict.result is Result.PASSED:
+        text = f"{verdict.measured}, but {caveat}"
+        return replace(verdict, result=Result.INCONCLUSIVE, measured=text)
+    return verdict
+
+
+def _against_stored_runs(
+    claim: NoRegression, record: RunRecord, after: Part, caveat: str
+) -> Verdict:
+    comparison = Comparison(claim.measure, claim.by)
+    runs = require(record, StoredBaseline(claim.number, claim.name))
+    sizing = block_length([after.size], comparison.min_operations)
+    length = runs.length if runs.values else sizing.length
+    if sizing.reason or not fits(length, sizing.length):
+        reason = sizing.reason or "the baseline's blocks hold too few operations for this measure"
+        return Verdict(Result.INCONCLUSIVE, f"inconclusive: {reason}", comparison.wanted)
+    current_values = comparison.blocks(after, length)
+    bounds = comparison.intervals(after, length)
+    if not current_values:
+        return Verdict(Result.INCONCLUSIVE, "no block could be measured", comparison.wanted)
+    if len(runs.values) < NEEDED:
+        if caveat or not all(each.is_exact for each in bounds):
+            why = caveat or comparison.whole(after).reason or "some requests were not served"
+            reason = f"this run is not kept as a baseline, because {why}"
             return Verdict(Result.INCONCLUSIVE, reason, comparison.wanted)
-        history = self.phases.measured_history
-        history = history if measure.on is None else history.of_workload(measure.on.name)
-        timeline = correction.timeline(
-            timeline_of(None if measure.on is None else measure.on.name, self.phases)
+        with_this = BaselineRuns(length, (*runs.values, tuple(current_values)))
+        where = require(record, KeptBaseline(claim.number, claim.name, with_this))
+        return _incomplete(comparison, after, where, len(with_this.values))
+    ratios = [
+        widened(
+            compare(baseline_values, current_values),
+            [*map(Bounds.exactly, baseline_values)],
+            bounds,
         )
-        operations = counted(
-            measure.name, with_absences(correction.history(history).operations), of
-        )
-        window = measure.window or window or Window()
-        try:
-            before, after = parts(comparison, operations, timeline, window)
-        except KeyError as missing:
-            return Verdict(Result.INCONCLUSIVE, no_mark(missing), comparison.wanted)
-        runs = runs_of(measure, of, window, self.phases)
-        # A stored baseline has all the runs of its scenario, and is compared with all of them.
-        if before is not None and runs is not self.phases:
-            since = correction.timeline(runs.timeline()).start
-            unjudged = [each for each in after.operations if each.intended >= since]
-            after = Part(unjudged, after.spans.within(since, inf))
-        caveat = _inconclusive_reason(before, after, operations, timeline, window)
-        if before is None:
-            key = stable_text(wanted.describe)
-            verdict = self._against_stored_runs(comparison, after, key, caveat)
-        else:
-            verdict = within_one_run(comparison, before, after)
-        if caveat and verdict.result is Result.PASSED:
-            text = f"{verdict.measured}, but {caveat}"
-            return replace(verdict, result=Result.INCONCLUSIVE, measured=text)
-        return verdict
-
-    def _against_stored_runs(
-        self, comparison: Comparison, after: Part, text: str, caveat: str
-    ) -> Verdict:
-        from planc_runtime.engine.evidence.baseline_store import Runs, store_for
-
-        store = store_for(self.config, self.world, self.recorder, text)
-        runs = store.read()
-        sizing = block_length([after.size], comparison.min_operations)
-        length = runs.length if runs.values else sizing.length
-        if sizing.reason or not fits(length, sizing.length):
-            reason = (
-                sizing.reason or "the baseline's blocks hold too few operations for this measure"
-            )
-            return Verdict(Result.INCONCLUSIVE, f"inconclusive: {reason}", comparison.wanted)
-        current_values = comparison.blocks(after, length)
-        bounds = comparison.intervals(after, length)
-        if not current_values:
-            return Verdict(Result.INCONCLUSIVE, "no block could be measured", comparison.wanted)
-        if not runs.enough:
-            if caveat or not all(each.is_exact for each in bounds):
-                why = caveat or comparison.whole(after).reason or "some requests were not served"
-                reason = f"this run is not kept as a baseline, because {why}"
-                return Verdict(Result.INCONCLUSIVE, reason, comparison.wanted)
-            return _collect(
-                comparison, after, store, Runs(length, (*runs.values, tuple(current_values)))
-            )
-        ratios = [
-            widened(
-                compare(baseline_values, current_values),
-                [*map(Bounds.exactly, baseline_values)],
-                bounds,
-            )
-            for baseline_values in runs.values
-        ]
-        answers = {
-            each.answer(comparison.by, higher_is_better=comparison.higher_is_better)
-            for each in ratios
-        }
-        # Runs vary more than the blocks of one run do, so all stored runs must agree.
-        if len(answers) == 1:
-            nearest = min(ratios, key=lambda each: abs(each.value - 1))
-        else:
-            low, high = min(each.low for each in ratios), max(each.high for each in ratios)
-            nearest = Ratio(sorted(each.value for each in ratios)[len(ratios) // 2], low, high)
-        baseline_values = (
-            runs.values[ratios.index(nearest)] if nearest in ratios else runs.values[0]
-        )
-        baseline = f"that of each of {len(runs.values)} runs stored on this host"
-        return _verdict(
-            comparison, after, nearest, baseline, (baseline_values, current_values), length
-        )
+        for baseline_values in runs.values
+    ]
+    answers = {
+        each.answer(comparison.by, higher_is_better=comparison.higher_is_better) for each in ratios
+    }
+    # Runs vary more than the blocks of one run do, so all stored runs must agree.
+    if len(answers) == 1:
+        nearest = min(ratios, key=lambda each: abs(each.value - 1))
+    else:
+        low, high = min(each.low for each in ratios), max(each.high for each in ratios)
+        nearest = Ratio(sorted(each.value for each in ratios)[len(ratios) // 2], low, high)
+    baseline_values = runs.values[ratios.index(nearest)] if nearest in ratios else runs.values[0]
+    baseline = f"that of each of {len(runs.values)} runs stored on this host"
+    return _verdict(comparison, after, nearest, baseline, (baseline_values, current_values), length)
 
 
 def _inconclusive_reason(
@@ -270,9 +238,7 @@ def _verdict(
     overall = comparison.whole(after)
     baseline_values, current_values = blocks
     counts = f"{len(current_values)} and {len(baseline_values)} blocks of {length:.3g} s"
-    text = (
-        f"{comparison.measure.describe()} was {overall.text}, {ratio.text} {baseline}, by {counts}"
-    )
+    text = f"{comparison.measure.text} was {overall.text}, {ratio.text} {baseline}, by {counts}"
     if answer is Answer.UNKNOWN:
         text = "; ".join(filter(None, (f"inconclusive: {text}", overall.reason)))
     unit = overall.unit
@@ -300,12 +266,11 @@ def _verdict(
 # --- comparison with stored runs
 
 
-def _collect(comparison: Comparison, after: Part, store: BaselineStore, runs: Runs) -> Verdict:
+def _incomplete(comparison: Comparison, after: Part, where: str, count: int) -> Verdict:
     overall = comparison.whole(after)
-    where = store.save(runs)
     reason = (
-        f"the baseline is incomplete: {comparison.measure.describe()} was {overall.text}; "
-        f"this run is {where} (run {len(runs.values)} of {runs.needed})"
+        f"the baseline is incomplete: {comparison.measure.text} was {overall.text}; "
+        f"this run is {where} (run {count} of {NEEDED})"
     )
     data = {"value": overall.value, "unit": overall.unit, "samples": overall.samples}
     return Verdict(Result.INCONCLUSIVE, reason, comparison.wanted, (), data)

@@ -5,12 +5,13 @@ anomalies.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from random import Random
 from typing import Any
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.detection_power import with_power
-from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.record.facts import Rules
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Result, Verdict
 
@@ -19,7 +20,7 @@ def run_checker(
     name: str,
     history: History,
     options: Mapping[str, Any],
-    config: ScenarioConfig,
+    rules: Rules,
     *,
     measures_power: bool = True,
 ) -> Verdict:
@@ -34,7 +35,7 @@ def run_checker(
         from planc_runtime.checkers.account.builder import with_account
 
         return with_account(name, verdict, history)
-    if config.options.verdict_only or not measures_power:
+    if not (rules.measures_power and measures_power):
         return verdict
-    rng = config.rng("power", name)
+    rng = Random(f"{rules.seed}/power/{name}")
     return with_power(name, verdict, history, options=options, rng=rng)

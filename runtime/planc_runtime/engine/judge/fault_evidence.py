@@ -5,16 +5,15 @@ faults.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from math import inf
 from operator import attrgetter
 
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
-from planc_runtime.checkers.fencing import is_accepted
 from planc_runtime.checkers.verdicts import vacuous
-from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
+from planc_runtime.engine.record.facts import FaultFacts
+from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.normalize import normalize_history
@@ -35,7 +34,9 @@ _SEQUENCE_PROPERTIES = {"unique-ids": "id", "fenced": "token"}
 """Properties that a system breaks if it resets a counter."""
 
 
-def faults_of(records: Sequence[FaultSummary], lone_nodes: Collection[str] = ()) -> list[Fault]:
+def faults_of(
+    records: Iterable[FaultFacts | FaultSummary], lone_nodes: Collection[str] = ()
+) -> list[Fault]:
     """Return the injected faults of a scenario. See `cluster_links.lone_nodes`."""
     return [
         Fault(
@@ -115,6 +116,8 @@ def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence
             )
             return _inconclusive(verdict, reason)
     if noun := _SEQUENCE_PROPERTIES.get(prop):
+        from planc_runtime.checkers.fencing import is_accepted
+
         issued = [
             o.invoked
             for o in normalize_history(history)
@@ -152,29 +155,26 @@ def locked_across(verdict: Verdict, history: History, faults: Sequence[Fault]) -
     return replace(verdict, remarks=[*verdict.remarks, *remarks])
 
 
-def with_unserved_faults(
-    verdict: Verdict, history: History, faults: ActiveFaults, topology: Topology
-) -> Verdict:
+def with_unserved_faults(verdict: Verdict, history: History, record: RunRecord) -> Verdict:
     """Add to a pass that it rests on no answer from the time of some fault."""
-    if verdict.result is not Result.PASSED or not faults.all:
+    if verdict.result is not Result.PASSED or not record.faults:
         return verdict
     sent = sorted(with_absences(history.operations), key=attrgetter("invoked"))
-    unserved: list[ActiveFault] = []
-    for fault in faults.all:
-        record = fault.record
-        end = inf if record.end is None else record.end
+    unserved: list[FaultFacts] = []
+    for fault in record.faults:
+        end = inf if fault.end is None else fault.end
         first, last = (
-            bisect_left(sent, at, key=attrgetter("invoked")) for at in (record.start, end)
+            bisect_left(sent, at, key=attrgetter("invoked")) for at in (fault.start, end)
         )
         during = [o for o in sent[first:last] if o.workload and not is_stream_event(o)]
-        if record.hold is InjectionStatus.SKIPPED or not during:
+        if fault.hold is InjectionStatus.SKIPPED or not during:
             continue
         if not any(o.served and o.completed is not None and o.completed <= end for o in during):
             unserved.append(fault)
     if not unserved:
         return verdict
-    surprising = [each for each in unserved if not _halts_cluster(each, topology)]
-    names = dict.fromkeys(f"`{each.record.name}`" for each in surprising or unserved)
+    surprising = [each for each in unserved if not _halts_cluster(each, record)]
+    names = dict.fromkeys(f"`{each.name}`" for each in surprising or unserved)
     text = (
         f"no request succeeded during {first_few(list(names), 2)}, so the history shows nothing "
         "about that time; `expect availability during faults > 0%` requires an answer"
@@ -182,10 +182,9 @@ def with_unserved_faults(
     return replace(verdict, remarks=[*verdict.remarks, text if surprising else Routine(text)])
 
 
-def _halts_cluster(fault: ActiveFault, topology: Topology) -> bool:
+def _halts_cluster(fault: FaultFacts, record: RunRecord) -> bool:
     """Return whether the plan itself has asked for an outage."""
-    clusters = (topology.nodes_of(node.cluster) for node in fault.nodes)
-    is_whole = any(all(node in fault.nodes for node in nodes) for nodes in clusters)
+    is_whole = any(nodes.issubset(fault.targets) for nodes in record.clusters.values())
     return is_whole and fault.kind in HEALED_BY_START | FREEZING
 
 

@@ -5,17 +5,12 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
-from math import inf
 
-from planc_runtime.checkers.durability_coverage_check import Fault
-from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.record.facts import ClientFacts
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history, normalize_operation
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.plan.entities import Client
-from planc_runtime.plan.library_loader import declared
 from planc_vocabulary.excuses import SESSION_EXPIRY
 
 _VERBS = frozenset({"acquire", "renew", "release"})
@@ -29,23 +24,14 @@ _HINT = (
 class Leases:
     """What the clients of a scenario declare about the lifetime of their locks."""
 
-    clients: Sequence[Client]
+    clients: Sequence[ClientFacts]
     """The clients that have a `lease`."""
-    of_loads: Mapping[str, Client]
+    of_loads: Mapping[str, ClientFacts]
     first_fault: float
-
-    @classmethod
-    def of(cls, config: ScenarioConfig, phases: RunPhases, faults: Sequence[Fault]) -> Leases:
-        names = config.declaration.body.__globals__
-        return cls(
-            [each for each in declared(names, Client) if each.lease is not None],
-            {each.name: each.client for each in phases.workloads},
-            min((each.start for each in faults), default=inf),
-        )
 
     @property
     def may_be_ended_by_clients(self) -> bool:
-        return any(each.has_sessions and _runs_own_code(each) for each in self.clients)
+        return any(each.has_sessions and each.runs_own_code for each in self.clients)
 
     def annotate(self, history: History, *, end_with_clients: bool = False) -> History:
         """Return a history in which the operations of clients with a `lease` carry its length."""
@@ -74,7 +60,7 @@ class Leases:
         count = count_takeovers(normalize_history(self.annotate(history)))
         return verdict.excused_by(SESSION_EXPIRY.used(count))
 
-    def _client_of(self, operation: Operation) -> Client | None:
+    def _client_of(self, operation: Operation) -> ClientFacts | None:
         own = self.of_loads.get(operation.workload)
         candidates = self.clients if own is None else [own]
         return next((each for each in candidates if operation.f in each.operations), None)
@@ -85,15 +71,16 @@ class Leases:
         # Imported late, because few plans have locks.
         from planc_runtime.checkers.session_leases import session_lifetimes
 
-        sent: dict[Client | None, list[Operation]] = defaultdict(list)
+        sent: dict[str, list[Operation]] = defaultdict(list)
         for operation in history:
-            sent[self._client_of(operation)].append(normalize_operation(operation))
+            if client := self._client_of(operation):
+                sent[client.name].append(normalize_operation(operation))
         lifetimes: dict[int, float] = {}
-        for client, operations in sent.items():
-            if client is not None and client.has_sessions and client.lease is not None:
-                ends = end_with_clients and _runs_own_code(client)
+        for client in self.clients:
+            if client.has_sessions and client.lease is not None and sent[client.name]:
+                ends = end_with_clients and client.runs_own_code
                 lifetimes |= session_lifetimes(
-                    operations, client.lease, self.first_fault, ends_with_client=ends
+                    sent[client.name], client.lease, self.first_fault, ends_with_client=ends
                 )
         return lifetimes
 
@@ -107,13 +94,8 @@ def as_doubt_about_sessions(failure: Verdict) -> Verdict:
     return Verdict(Result.INCONCLUSIVE, reason, failure.wanted, failure.evidence)
 
 
-def _runs_own_code(client: Client) -> bool:
-    """Return whether closing a client can do more than close a connection."""
-    return client.python is not None or client.program is not None
-
-
-def _with_lease(operation: Operation, client: Client, seconds: float) -> Operation:
-    meaning = client.operations[operation.f].meaning
+def _with_lease(operation: Operation, client: ClientFacts, seconds: float) -> Operation:
+    meaning = client.operations[operation.f]
     if meaning.verb not in _VERBS:
         return operation
     args_by_role = dict(zip(meaning.roles, operation.args, strict=False))

@@ -8,13 +8,6 @@ from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.windows import Timeline
 
-CLAIMS_OUTAGE = "claims_outage"
-"""The data key of a measure that would have failed if the system had recovered."""
-CLAIMS_ERRORS = "claims_errors"
-"""The data key of a measure that a perfect service would fail, in whichever window."""
-OUTAGE_OF = "outage_of"
-"""The data key with the workload and the operation of such a measure. None stands for all."""
-
 
 def as_if_recovered(history: History, timeline: Timeline) -> History | None:
     """Return a history in which everything after the last heal succeeds, if that is another one."""

@@ -6,10 +6,10 @@ from collections.abc import Hashable, Iterable, Sequence
 from typing import NamedTuple
 
 from planc_runtime.checkers.realtime_order import BEGINNING, Moment, invocation
+from planc_runtime.engine.record.facts import WorkloadFacts
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import REQUEST, is_stream_event, kind_of
 from planc_runtime.interfaces.reply_class import UNANSWERED
-from planc_runtime.plan.entities import Workload
 from planc_vocabulary.operation_semantics import Meaning
 from planc_vocabulary.operation_verbs import READING_VERBS
 
@@ -25,7 +25,7 @@ class Overlaps(NamedTuple):
     """One of the two operations had no key, so they may or may not have shared data."""
 
 
-def count_overlaps(history: Iterable[Operation], workloads: Sequence[Workload]) -> Overlaps:
+def count_overlaps(history: Iterable[Operation], workloads: Sequence[WorkloadFacts]) -> Overlaps:
     """Count the answered operations that began while a conflicting one was in flight."""
     loads = {each.name: each for each in workloads}
     used: dict[Hashable, Moment] = {}
@@ -38,11 +38,11 @@ def count_overlaps(history: Iterable[Operation], workloads: Sequence[Workload]) 
         if (
             kind_of(o) == REQUEST
             or is_stream_event(o)
-            or (declared := load.client.operations.get(o.f)) is None
+            or (meaning := load.client.operations.get(o.f)) is None
         ):
             continue
         began, ended = invocation(o), (o.completed, o.ended)
-        accesses, prefix = _accesses(o, declared.meaning), load.key_name
+        accesses, prefix = _accesses(o, meaning), load.key_name
         met = {
             other
             for key, writes in accesses

@@ -20,26 +20,22 @@ from bisect import bisect_right
 from collections.abc import Callable, Container, Iterable, Iterator
 from dataclasses import dataclass, replace
 
-from planc_runtime.engine.judge.selection import timeline_of
+from planc_runtime.engine.judge.selection import MeasuredRuns, timeline_of
 from planc_runtime.engine.overload.cpu_waits import PERIOD, CpuWaits
-from planc_runtime.engine.overload.detector import OVERLOAD_SHARE, OverloadMonitor
+from planc_runtime.engine.overload.detector import OVERLOAD_SHARE
 from planc_runtime.engine.overload.patience import MAX_FACTOR
-from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.record.entries import HostDelays
+from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
 from planc_runtime.interfaces.reply_class import OUT_OF_TIME
-from planc_runtime.workloads import LoadStats
 from planc_vocabulary.measures import MEASURES_BY_LABEL
 from planc_vocabulary.result_kinds import ResultKind
 
 DISCOUNT = 0.999
 """The fraction of overloaded time that is discounted. It is below 1 so that rates stay finite."""
-REACHED = 0.95
-"""The fraction of the requested rate that counts as reaching it."""
-
-
 CATCH_UP = 0.01
 """Seconds after an overload in which planc is still catching up."""
 
@@ -133,9 +129,9 @@ class _ContentionCorrection(OverloadCorrection):
 class _LostTimeCorrection(OverloadCorrection):
     """A run without the time that was really lost, up to the limit of an extended wait."""
 
-    def __init__(self, overload: OverloadMonitor) -> None:
-        waits = ((end - waited, end) for _, end, waited in overload.nodes.periods)
-        lost = Intervals.union([*overload.spans, *waits]).spans
+    def __init__(self, record: RunRecord) -> None:
+        waits = ((end - waited, end) for _, end, waited in record.cpu_waits.periods)
+        lost = Intervals.union([*record.overloaded, *waits]).spans
         super().__init__(piece for span in lost for piece in _thinned(*span))
 
     def timed_out_in_overload(self, operation: Operation) -> bool:
@@ -145,8 +141,8 @@ class _LostTimeCorrection(OverloadCorrection):
 class _WithoutSlowness(_LostTimeCorrection):
     """A run in which every operation ended at once, and all were served except some errors."""
 
-    def __init__(self, overload: OverloadMonitor, errors: Container[int] = ()) -> None:
-        super().__init__(overload)
+    def __init__(self, record: RunRecord, errors: Container[int] = ()) -> None:
+        super().__init__(record)
         self._errors = errors
 
     def _correct(self, operation: Operation) -> Operation:
@@ -173,8 +169,11 @@ Check = Callable[[OverloadCorrection], Verdict]
 class OverloadCheck:
     """Checker of whether overload or CPU contention explains a verdict."""
 
-    phases: RunPhases
-    overload: OverloadMonitor
+    record: RunRecord
+
+    @property
+    def _runs(self) -> MeasuredRuns:
+        return MeasuredRuns.of(self.record)
 
     def check_with_correction(self, check: Check, measure: str = "") -> Verdict:
         """Return the verdict on a measure, unless overload or CPU contention may explain it."""
@@ -191,25 +190,25 @@ class OverloadCheck:
 
         if measure in MEASURES_BY_LABEL and MEASURES_BY_LABEL[measure].of_data:
             is_still_stale = failure.data.get("bounds", (0.0, 0.0))[1] is None
-            corrected = _LostTimeCorrection(self.overload)
+            corrected = _LostTimeCorrection(self.record)
             return is_still_stale and check(corrected).result is Result.FAILED
-        errors = prompt_errors(self.phases.measured_history.operations)
+        errors = prompt_errors(self._runs.history.operations)
         return (
             bool(errors)
-            and check(_WithoutSlowness(self.overload, errors)).result is Result.FAILED
-            and check(_WithoutSlowness(self.overload)).result is not Result.FAILED
+            and check(_WithoutSlowness(self.record, errors)).result is Result.FAILED
+            and check(_WithoutSlowness(self.record)).result is not Result.FAILED
         )
 
     def _unless_starved(self, verdict: Verdict, check: Check) -> Verdict:
         """Return the verdict, unless the nodes' waits for a CPU may explain its failure."""
-        waits = self.overload.nodes
+        waits = self.record.cpu_waits
         if verdict.result is not Result.FAILED or not waits.periods:
             return verdict
-        load = timeline_of(None, self.phases)
-        ends = (o.completed for o in self.phases.measured_history if o.workload and o.completed)
+        load = timeline_of(None, self._runs)
+        ends = (o.completed for o in self._runs.history if o.workload and o.completed)
         starved = waits.starved(load.start, max(load.end, max(ends, default=0.0)))
         if (
-            check(_ContentionCorrection([*self.overload.spans, *starved], waits)).result
+            check(_ContentionCorrection([*self.record.overloaded, *starved], waits)).result
             is Result.FAILED
         ):
             return verdict
@@ -220,9 +219,9 @@ class OverloadCheck:
 
     def _unless_overloaded(self, first: Verdict, check: Check) -> Verdict:
         """Return the verdict, unless it changes without the time in which planc was overloaded."""
-        if first.result is Result.INCONCLUSIVE or not self.overload.spans:
+        if first.result is Result.INCONCLUSIVE or not self.record.overloaded:
             return first
-        correction = OverloadCorrection(self.overload.spans)
+        correction = OverloadCorrection(self.record.overloaded)
         is_rate = str(first.data.get("unit")).endswith("/s")
         if first.result is Result.PASSED and is_rate and self._were_on_schedule(correction):
             return first
@@ -236,33 +235,26 @@ class OverloadCheck:
 
     def _were_on_schedule(self, correction: OverloadCorrection) -> bool:
         """Return whether all loads sent every operation on time despite the overload."""
-        loads = [load for block in self.phases.measured_blocks for load in block.loads]
+        loads = [load for block in self._runs.blocks for load in block.loads]
         return (
-            all(load.open_loop and not load.given_up and not rate_shortfall(load) for load in loads)
+            all(load.open_loop and not load.given_up and not load.shortfall for load in loads)
             and self.overloaded_share(None) <= OVERLOAD_SHARE
-            and not any(map(correction.timed_out_in_overload, self.phases.measured_history))
+            and not any(map(correction.timed_out_in_overload, self._runs.history))
         )
 
     def _describe_overload(self) -> str:
         """Describe for how much of the load planc was overloaded, and the rates that it reached."""
         share = self.overloaded_share(None)
-        message = f"{self.overload.subject} was overloaded for {share:.0%} of that time"
-        loads = [load for block in self.phases.measured_blocks for load in block.loads]
+        subject = self.record.all(HostDelays)[-1].subject
+        message = f"{subject} was overloaded for {share:.0%} of that time"
+        loads = [load for block in self._runs.blocks for load in block.loads]
         return "; ".join(
-            (message, *(f"{each.name} {rate}" for each in loads if (rate := rate_shortfall(each))))
+            (message, *(f"{each.name} {rate}" for each in loads if (rate := each.shortfall)))
         )
 
     def overloaded_share(self, workload: str | None) -> float:
         """Return the fraction of a load's time, or of all loads', in which planc was overloaded."""
-        loads = timeline_of(workload, self.phases).intervals(Window())
-        return loads.shared(Intervals.union(self.overload.spans)).duration / (loads.duration or 1.0)
-
-
-def rate_shortfall(load: LoadStats) -> str:
-    """Describe the requested and the achieved rate of a load that fell short. Otherwise return
-    "".
-    """
-    if not load.open_loop or load.sent >= REACHED * load.offered or not load.seconds:
-        return ""
-    requested, reached = load.offered / load.seconds, load.sent / load.seconds
-    return f"reached {reached:,.0f}/s of the requested {requested:,.0f}/s"
+        loads = timeline_of(workload, self._runs).intervals(Window())
+        return loads.shared(Intervals.union(self.record.overloaded)).duration / (
+            loads.duration or 1.0
+        )

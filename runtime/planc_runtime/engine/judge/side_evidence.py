@@ -10,14 +10,13 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from operator import attrgetter
 
-from planc_runtime.engine.state.division_records import Division, Side
+from planc_runtime.engine.record.facts import DivisionFacts, LoadFacts, SideFacts
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import REQUEST, is_stream_event, kind_of
 from planc_runtime.interfaces.reply_class import SERVED, UNANSWERED, ReplyClass
 from planc_runtime.results.summary import Reached
-from planc_runtime.workloads.load_client import LoadStats
 from planc_vocabulary.operation_verbs import READING_VERBS
 from planc_vocabulary.phrases import plural
 
@@ -29,14 +28,14 @@ _ANSWERS = SERVED | {ReplyClass.NOT_FOUND}
 @dataclass(frozen=True, slots=True)
 class SideEvidence:
     history: History
-    loads: Sequence[LoadStats]
-    divisions: Sequence[Division]
+    loads: Sequence[LoadFacts]
+    divisions: Sequence[DivisionFacts]
 
-    def gaps(self, workloads: Collection[str]) -> Iterator[tuple[Division, str]]:
+    def gaps(self, workloads: Collection[str]) -> Iterator[tuple[DivisionFacts, str]]:
         """Describe each partition with a side that none of some workloads has asked."""
         for division in self.divisions:
             sides = [each for each in division.sides if each.open_seconds >= _SHORTEST]
-            if division.workload.name not in workloads or len(sides) < 2:
+            if division.workload not in workloads or len(sides) < 2:
                 continue
             if not all(self._was_asked(division, each, workloads) for each in sides):
                 place = f"one side of the partition at {division.start:.1f} s got no request"
@@ -52,11 +51,13 @@ class SideEvidence:
         text = f"the sides of the partition at {shown.start:.1f} s ({sides})"
         yield Reached(condition="divided", count=len(partitions), text=text)
 
-    def _was_asked(self, division: Division, side: Side, workloads: Collection[str]) -> bool:
+    def _was_asked(
+        self, division: DivisionFacts, side: SideFacts, workloads: Collection[str]
+    ) -> bool:
         if self._requests(division, side, workloads):
             return True
-        names = {each.name for each in side.nodes}
-        own = (each for each in self.loads if each.name == division.workload.name)
+        names = side.short_names
+        own = (each for each in self.loads if each.name == division.workload)
         return any(
             node in names and division.start <= at <= division.end
             for load in own
@@ -64,9 +65,9 @@ class SideEvidence:
         )
 
     def _requests(
-        self, division: Division, side: Side, workloads: Collection[str]
+        self, division: DivisionFacts, side: SideFacts, workloads: Collection[str]
     ) -> list[Operation]:
-        operations, names = self.history.operations, {each.display_name for each in side.nodes}
+        operations, names = self.history.operations, side.nodes
         first, last = (
             bisect_left(operations, each, key=attrgetter("invoked"))
             for each in (division.start, division.end)
@@ -78,7 +79,7 @@ class SideEvidence:
             if kind_of(o) != REQUEST and not is_stream_event(o)
         ]
 
-    def _describe(self, division: Division, workloads: Collection[str]) -> str:
+    def _describe(self, division: DivisionFacts, workloads: Collection[str]) -> str:
         """Return a text such as "old leader n1: 40 reads, all refused; n2, n3: 85 writes"."""
         parts = []
         for side in division.sides:
@@ -94,12 +95,12 @@ class SideEvidence:
         return "; ".join(parts)
 
 
-def _label(division: Division, side: Side) -> str:
+def _label(division: DivisionFacts, side: SideFacts) -> str:
     # Of several nodes that claimed to lead, any one may have kept its role.
     is_deposed = division.has_new_leader and sum(len(e.leaders) for e in division.sides) == 1
     role = "old leader" if is_deposed else "leader"
-    names = [f"{role} {each.display_name}" for each in side.leaders]
-    names += (each.display_name for each in side.nodes if each not in side.leaders)
+    names = [f"{role} {each}" for each in side.leaders]
+    names += (each for each in side.nodes if each not in side.leaders)
     return ", ".join(names) if len(names) < 5 else f"{names[0]} and {len(names) - 1} other nodes"
 
 

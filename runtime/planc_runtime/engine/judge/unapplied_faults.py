@@ -6,13 +6,16 @@ healthy system. A property of the history must hold with any faults, so its fail
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
-from planc_runtime.engine.state.run_notes import Claim, RunNotes
+from planc_runtime.engine.judge.findings import Finding
+from planc_runtime.engine.judge.idle_faults import missed_faults
+from planc_runtime.engine.record.entries import Closed
+from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.failure_order import seen_at
-from planc_runtime.results.summary import ExpectationSummary, FaultSummary, ScenarioSummary
 from planc_vocabulary.result_kinds import ResultKind
 
 _OF_STATEMENTS = (
@@ -23,23 +26,22 @@ _OF_STATEMENTS = (
 )
 
 
-def doubt_later_failures(
-    summary: ScenarioSummary, missed: Iterable[FaultSummary], notes: RunNotes
-) -> list[ExpectationSummary]:
-    """Make the failed lines after the first skipped fault inconclusive, and return them."""
-    skipped = (each for each in missed if each.hold is InjectionStatus.SKIPPED)
-    if (fault := min(skipped, key=lambda each: each.start, default=None)) is None:
-        return []
-    skipped_at = fault.start, notes.results_before.get(fault.line, 0)
-    doubted = [
-        each
-        for number, each in enumerate(summary.expectations)
-        if each.result is Result.FAILED and (seen_at(each), number) >= skipped_at
+def doubted_failures(
+    findings: Iterable[Finding], closed: Closed, record: RunRecord
+) -> Iterator[Finding]:
+    """Yield an inconclusive finding for each failed line after the first skipped fault."""
+    skipped = (e for e in missed_faults(record.faults) if e.hold is InjectionStatus.SKIPPED)
+    fault = min(skipped, key=lambda each: each.start, default=None)
+    # With `allow idle-faults`, no line can be about the effect of a fault.
+    if fault is None or record.rules.allows_idle_faults:
+        return
+    skipped_at = fault.start, dict(closed.first_claims).get(fault.line, 0)
+    for each in findings:
+        line, verdict = each.heading.line, each.verdict
+        is_later = each.result is Result.FAILED and (seen_at(each.shown), each.number) >= skipped_at
         # The checks that planc adds have the scenario's own line.
-        if each.kind in _OF_STATEMENTS and each.line != summary.line
-        if notes.claims.get(each.line) is not Claim.INVARIANT
-    ]
-    for each in doubted:
-        each.result, each.symptom = Result.INCONCLUSIVE, ""
-        each.measured += f", but `{fault.name}` was not applied: {fault.proof}"
-    return doubted
+        is_of_plan = verdict.kind in _OF_STATEMENTS and line != record.rules.line
+        if is_later and is_of_plan and line not in closed.invariants:
+            measured = f"{verdict.measured}, but `{fault.name}` was not applied: {fault.proof}"
+            doubt = replace(verdict, result=Result.INCONCLUSIVE, measured=measured)
+            yield replace(each, verdict=doubt)

@@ -20,11 +20,11 @@ from planc_runtime.engine.loads.flow_expectations import (
 )
 from planc_runtime.engine.loads.rival_flows import disturbed_flows
 from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.record.claims import Strength
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.fault_periods import fault_periods
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.engine.state.run_notes import Claim
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
@@ -76,7 +76,7 @@ class FlowJudge:
             # The declared run judges the `expect` without the overlaps that planc has caused.
             self.recorder.notes.is_partial |= bool(rivalled)
         operations = [o for o in self._operations if o.index not in rivalled]
-        self.recorder.record_claim(check.location, Claim.INVARIANT)
+        self.recorder.record_strength(check.location, Strength.INVARIANT)
         flows = flows_of([workload], name, operations)
         if are_judged_later(workload, flows, self.faults):
             # `InterruptedFlows` looks at their work.
@@ -97,27 +97,18 @@ class FlowJudge:
         judge: Callable[[IsLimited], Verdict],
         concern: Concern,
     ) -> None:
-        """Record a verdict, and revise it if the limit that it relies on never counts its flows."""
-        recorder, part = self.recorder, self.recorder.part
+        """Record a verdict, and look again if it relies on a later limit to count its flows."""
+        recorder = self.recorder
         has_limit = not ERROR_MEASURES.isdisjoint(self.config.declaration.facts.measures)
         verdict = self._unless_busy(judge(lambda _: has_limit))
-        recorder.record_expectation(location, verdict.wanted, verdict, concern)
-        recorded = recorder.summary.expectations[-1]
+        number = recorder.record_expectation(location, verdict.wanted, verdict, concern).number
 
-        def revise() -> None:
-            final, results = (
-                self._unless_busy(judge(self._was_limited)),
-                recorder.summary.expectations,
-            )
-            # `find largest` has dropped the results of its trials.
-            if final.result is not Result.PASSED and any(each is recorded for each in results):
-                results[:] = (each for each in results if each is not recorded)
-                with recorder.in_part(part):
-                    recorder.record_expectation(location, final.wanted, final, concern)
+        def look_again() -> None:
+            recorder.see_again(number, location, self._unless_busy(judge(self._was_limited)))
 
         takes_measures = self.config.run is not Run.STRESS and self.config.strategy.defect is None
         if takes_measures and any(each.name == LIMITED_ERRORS.name for each in verdict.excuses):
-            recorder.notes.provisional.append(revise)
+            recorder.notes.provisional.append(look_again)
 
     def _was_limited(self, flow: Operation) -> bool:
         """A limit on one request also judges the flows that an error of that request stopped."""

@@ -142,7 +142,7 @@ class OperationProof:
 
     def descriptions(self) -> Iterator[str]:
         """The same for a remark, which also explains a failed measure or a wrong value."""
-        if self._applies or self._extender.summary.verdict is ScenarioVerdict.FAILED:
+        if self._applies or self._extender.recorder.summary.verdict is ScenarioVerdict.FAILED:
             yield from self._described(self._broken())
 
     def _described(self, broken: Sequence[Unproven]) -> Iterator[str]:

@@ -76,7 +76,7 @@ class LoadRunner:
             self.faults,
             self.controls,
             self.client_factory,
-            self.recorder.summary,
+            self.recorder,
             self.config.declaration.facts.delivery_limit,
             self.recovery_watcher,
         ).subscribed(workloads)

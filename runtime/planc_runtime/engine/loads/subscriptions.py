@@ -25,6 +25,7 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.fault_periods import fault_periods, overlaps_any
 from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.task_groups import first_error
 from planc_runtime.errors import CannotRun
 from planc_runtime.faults.active_fault_registry import ActiveFaults
@@ -35,7 +36,7 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Subscribers, Workload
 from planc_runtime.plan.value_range_checks import check_limit
-from planc_runtime.results.summary import Reason, ScenarioSummary
+from planc_runtime.results.summary import Reason
 from planc_vocabulary import limits
 from planc_vocabulary.excuses import SKIPPED_MESSAGE
 from planc_vocabulary.operation_semantics import Meaning
@@ -135,7 +136,7 @@ class SubscriptionRunner:
     faults: ActiveFaults
     controls: ControlHooks
     client_factory: ClientFactory
-    summary: ScenarioSummary
+    recorder: Recorder
     delivery_limit: float
     """Seconds that the plan allows a delivery to take. No message is lost before they are over."""
     recovery_watcher: RecoveryWatcher
@@ -267,13 +268,13 @@ class SubscriptionRunner:
             if subscription.missing() and member.subscriber.error is not None:
                 errors.append(member.subscriber.error)
         if skipped:
-            self.summary.add_excuse(SKIPPED_MESSAGE.used(skipped))
+            self.recorder.excuse(SKIPPED_MESSAGE.used(skipped))
         if errors:
             text = (
                 f"{plural(len(errors), 'subscriber')} lacked messages and could not reconnect "
                 f"({errors[0]}); read the server's log, or heal its faults inside the `run`"
             )
-            self.summary.reasons.append(Reason(kind=ResultKind.STREAM_INTERRUPTED, text=text))
+            self.recorder.doubt(Reason(kind=ResultKind.STREAM_INTERRUPTED, text=text))
 
     def _was_interrupted(self, member: _Member, subscription: Subscription) -> bool:
         """Return whether a subscriber skipped messages for which no fault or move accounts."""

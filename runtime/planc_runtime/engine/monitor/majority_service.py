@@ -207,7 +207,7 @@ class MajorityService:
             f"the load sent no change to a node of the majority that could serve it: {outage}; "
             "if all clients were still waiting, give them a shorter `timeout`"
         )
-        self._extender.summary.reasons.append(Reason(kind=ResultKind.NODE_NOT_ASKED, text=text))
+        self._extender.recorder.doubt(Reason(kind=ResultKind.NODE_NOT_ASKED, text=text))
 
     def _end_absence(self) -> None:
         absence, self._absence = self._absence, None
@@ -219,7 +219,7 @@ class MajorityService:
         elif seconds > self._bound:
             self._report_unasked(absence.describe(seconds))
         elif seconds >= _NOTABLE:
-            self._extender.summary.remarks.append(
+            self._extender.recorder.remark(
                 f"no change was acknowledged in the last {seconds:.1f} s without {absence.names}; "
                 f"only a fault of more than {self._bound:g} s shows whether the majority serves"
             )

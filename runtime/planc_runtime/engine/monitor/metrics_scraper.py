@@ -16,7 +16,6 @@ from functools import cached_property
 from itertools import takewhile
 
 from planc_runtime.backends.catalog import traits_of
-from planc_runtime.checkers.measures.prometheus import ScrapedMetric
 from planc_runtime.clients.http_body import fields_of
 from planc_runtime.engine.monitor.prometheus_parser import (
     InvalidMetrics,
@@ -37,6 +36,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.notifier import Notifier
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import StepFailed
+from planc_runtime.history.scraped_metric import ScrapedMetric
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.requests import Command, Http, Python

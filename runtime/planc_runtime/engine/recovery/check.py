@@ -16,7 +16,7 @@ from planc_runtime.engine.recovery.stuck_loads import StuckLoads
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.statements.open_properties import OpenProperties
+from planc_runtime.engine.statements.open_claims import OpenClaims
 from planc_runtime.results.summary import Reason
 from planc_runtime.results.verdict_rule import Ending
 from planc_vocabulary.implied_checks import REST_SERVES, WORKS_AGAIN, Has
@@ -37,7 +37,7 @@ class Recovery:
     stuck_loads: StuckLoads
     flows: InterruptedFlows
     restarted_nodes: RestartedNodes
-    properties: OpenProperties
+    claims: OpenClaims
 
     async def check_before_heal(self, *, completed: bool) -> None:
         """Judge what the last heal would hide. `completed` is False after an error."""
@@ -79,7 +79,7 @@ class Recovery:
         nodes, may_ask = self.restarted_nodes, not self.recorder.is_decided
         await nodes.examine(may_ask=may_ask, given_up=self.recorder.notes.given_up)
         self.recorder.summary.remarks += nodes.remarks()
-        await self.properties.after_probes()
+        await self.claims.after_probes()
         return list(nodes.reasons())
 
     async def _check_loads(self) -> None:

@@ -11,8 +11,8 @@ from math import inf
 from typing import TYPE_CHECKING
 
 from planc_runtime.engine.clients.answers import depends_on_state
-from planc_runtime.engine.judge.outage_claims import CLAIMS_ERRORS, CLAIMS_OUTAGE, OUTAGE_OF
 from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.record.claims import CLAIMS_ERRORS, CLAIMS_OUTAGE, OUTAGE_OF
 from planc_runtime.engine.recovery.healing import Healings, has_exited
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.failed_steps import StepEnding
@@ -102,7 +102,7 @@ class Exemptions:
 
     def announce(self, excuse: Excuse, subject: str) -> None:
         """Say that a check is skipped. No exemption may be used without this."""
-        self.recorder.summary.add_excuse(excuse.used_for(subject))
+        self.recorder.excuse(excuse.used_for(subject))
 
     def of_nodes(
         self, nodes: Sequence[ClusterNode], checked: Checked, *, with_workers: bool = False
@@ -133,7 +133,7 @@ class Exemptions:
         """Return the measure that demands errors of an operation, or with None of all of them."""
         if self.of_loads not in table.EXPECTED_BY_MEASURE.covers:
             return None
-        for each in self.recorder.summary.expectations:
+        for each in self.recorder.results:
             if each.data.get(CLAIMS_ERRORS if self.minority else CLAIMS_OUTAGE):
                 load, name = each.data[OUTAGE_OF]
                 if load in (None, workload.name) and name in (None, operation):

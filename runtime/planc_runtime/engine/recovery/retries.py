@@ -10,7 +10,8 @@ from typing import TypeVar
 
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.overload.patience import PATIENCE, SIMULATED_PATIENCE, Patience
-from planc_runtime.results.summary import Reason, ScenarioSummary
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.results.summary import Reason
 from planc_vocabulary.result_kinds import ResultKind
 
 Problem = TypeVar("Problem")
@@ -30,7 +31,7 @@ class Schedule:
 class Retries:
     now: Callable[[], float]
     overload: OverloadMonitor
-    summary: ScenarioSummary
+    recorder: Recorder
     is_simulated: bool
 
     @property
@@ -70,4 +71,4 @@ class Retries:
             f"the service worked again only after {self.now() - patience.since:.1f} s instead of "
             f"{patience.seconds:.0f} s, but {self.overload.describe_delay(patience.since)}"
         )
-        self.summary.reasons.append(Reason(kind=ResultKind.OVERLOAD, text=text))
+        self.recorder.doubt(Reason(kind=ResultKind.OVERLOAD, text=text))

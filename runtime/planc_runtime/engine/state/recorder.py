@@ -1,4 +1,4 @@
-"""Recorder of a scenario's events and of the results of its expectations."""
+"""Recorder of a scenario's events and claims, which announces their results as they arise."""
 
 from __future__ import annotations
 
@@ -14,22 +14,27 @@ from typing import Any
 
 from planc_runtime.backend_support.seat import Seat
 from planc_runtime.backends.catalog import traits_of
+from planc_runtime.engine.judge.docket import Docket
+from planc_runtime.engine.judge.findings import Finding
+from planc_runtime.engine.record.claims import Claim, Heading, Seen, Strength
+from planc_runtime.engine.record.entries import Doubted, SeenAgain, Spared, Stated
 from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.engine.state.notifier import Notifier
-from planc_runtime.engine.state.run_notes import Claim, RunNotes
+from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.location import MarkedLocation, SourceLocation
-from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import (
     NO_UNEXPECTED_EXIT,
     ExpectationSummary,
     PartSummary,
+    Reason,
     ScenarioSummary,
 )
 from planc_runtime.session_request import ANY_CHECK
+from planc_vocabulary.excuses import Excused
 from planc_vocabulary.result_kinds import ResultKind
 
 _MARK = re.compile(r'''\s+xfail\s*"(?:[^"\\]|\\.)*"''')
@@ -70,12 +75,21 @@ class Recorder:
         self.is_recording = True
         self._announced: set[tuple[str, str]] = set()
 
+    @property
+    def docket(self) -> Docket:
+        return self.notes.docket
+
+    @property
+    def results(self) -> list[ExpectationSummary]:
+        """The results so far. The summary gets them when the run has ended."""
+        return [each.shown for each in self.docket.findings]
+
     @contextmanager
     def off_the_record(self) -> Iterator[None]:
         """Keep what happens in the block out of the scenario's events and its summary."""
         kept = self.summary, self.notes
         self.summary = self.summary.model_copy(deep=True)
-        self.notes = RunNotes(ending=self.notes.ending)
+        self.notes = RunNotes(self.docket.aside())
         self.is_recording = False
         try:
             yield
@@ -110,7 +124,7 @@ class Recorder:
 
     def emit_step(self, location: SourceLocation | None, text: str) -> None:
         line = str(self.config.line(location))
-        self.notes.results_before.setdefault(line, len(self.summary.expectations))
+        self.notes.results_before.setdefault(line, self.docket.next_number)
         self.emit("step", line=line, text=text)
 
     def show_phase(self, phase: Phase, statement: SourceLocation | None = None) -> None:
@@ -163,7 +177,7 @@ class Recorder:
             return
         self._announced.add((line, text))
         is_evicted = Seat.current is not None and Seat.current.eviction is not None
-        if not is_evicted and self.notes.claims.get(line) is not Claim.WITNESS:
+        if not is_evicted and self.notes.claims.get(line) is not Strength.WITNESS:
             listener({"kind": "failing", "line": line, "text": text, "measured": measured})
 
     def note(self, text: str) -> None:
@@ -178,7 +192,7 @@ class Recorder:
     def close(self) -> None:
         self._events.close()
 
-    def record_claim(self, location: SourceLocation | None, claim: Claim) -> None:
+    def record_strength(self, location: SourceLocation | None, claim: Strength) -> None:
         self.notes.claims[str(self.config.line(location))] = claim
 
     def check_failed(self, location: SourceLocation | None) -> None:
@@ -215,40 +229,80 @@ class Recorder:
             self.end_scenario = None
             end()
 
+    def state(
+        self,
+        location: SourceLocation | None,
+        text: str,
+        claim: Claim,
+        concern: Concern = Concern.SAFETY,
+        *,
+        is_block: bool = False,
+    ) -> int:
+        """Add a claim to the record, and return its number. `text` stands in for a missing line."""
+        line = self.config.line(location)
+        quoted = _MARK.sub("", line.text) if isinstance(location, MarkedLocation) else line.text
+        quoted = quoted.removesuffix("{").rstrip() if is_block else quoted
+        return self._state(str(line), quoted or text, claim, concern, location)
+
+    def record_at_once(
+        self,
+        location: SourceLocation | None,
+        text: str,
+        claim: Claim,
+        concern: Concern = Concern.SAFETY,
+        *,
+        is_block: bool = False,
+    ) -> Finding:
+        """State a claim that contains all its evidence, and return its result."""
+        number = self.state(location, text, claim, concern, is_block=is_block)
+        if not isinstance(claim, Seen):
+            self.docket.record.note(replace(self.docket.record.progress, now=self._events.now()))
+            self.docket.examine(number)
+        return self.publish(number, location)
+
     def record_expectation(
         self,
         location: SourceLocation | None,
         text: str,
         verdict: Verdict,
         concern: Concern = Concern.SAFETY,
-    ) -> None:
-        """Record the verdict on an expectation."""
-        self._record(location, self.config.line(location), text, verdict, concern)
-
-    def holds(self, result: ExpectationSummary) -> bool:
-        """Return whether a result still counts. A search discards those of its trials."""
-        return any(each is result for each in self.summary.expectations)
-
-    def revise(
-        self, earlier: ExpectationSummary, location: SourceLocation | None, verdict: Verdict
-    ) -> ExpectationSummary:
-        """Replace a result by a later verdict on the same line, and return the new result."""
-        results = self.summary.expectations
-        self.record_expectation(location, earlier.text, verdict, earlier.concern)
-        revised = results.pop()
-        revised.part = earlier.part
-        results[:] = [revised if each is earlier else each for each in results]
-        return revised
+        *,
+        is_block: bool = False,
+    ) -> Finding:
+        """Record what a line has found by looking at the running system."""
+        return self.record_at_once(location, text, Seen(verdict), concern, is_block=is_block)
 
     def record_implicit(
         self, text: str, verdict: Verdict, concern: Concern, cause: SourceLocation | None = None
-    ) -> None:
-        """Record the verdict on a check that no statement asks for, at the scenario's line.
+    ) -> Finding:
+        """Record what a check has found that no statement asks for, at the scenario's line.
 
         A mark on the statement `cause` applies to it.
         """
-        line = replace(locate_scenario(self.config.declaration), text="")
-        self._record(cause if self.known_bug_at(cause) else None, line, text, verdict, concern)
+        line = locate_scenario(self.config.declaration)
+        location = cause if self.known_bug_at(cause) else None
+        number = self._state(str(line), text, Seen(verdict), concern, location)
+        return self.publish(number, location)
+
+    def see_again(self, number: int, location: SourceLocation | None, verdict: Verdict) -> None:
+        """Record what a later look has found against a line that has passed."""
+        if self.has_passed(number) and verdict.result is not Result.PASSED:
+            self.docket.append(SeenAgain(number, verdict, self._events.now()))
+            self.publish(number, location)
+
+    def has_passed(self, number: int) -> bool:
+        """A claim that a search has withdrawn has not."""
+        finding = self.docket.finding(number)
+        return finding is not None and finding.result is Result.PASSED
+
+    def doubt(self, reason: Reason) -> None:
+        """Record something besides a claim that keeps the run from passing."""
+        self.docket.append(Doubted(reason))
+
+    def excuse(self, excused: Excused) -> None:
+        """Record the excuse of something that has no result."""
+        if excused not in self.docket.excuses:
+            self.docket.append(Spared(excused))
 
     @property
     def is_scenario_marked(self) -> bool:
@@ -263,7 +317,7 @@ class Recorder:
 
     @property
     def has_failed(self) -> bool:
-        return any(each.result is Result.FAILED for each in self.summary.expectations)
+        return self.docket.has_failure
 
     @property
     def is_decided(self) -> bool:
@@ -281,60 +335,39 @@ class Recorder:
     @property
     def has_open_check(self) -> bool:
         """Whether a check is inconclusive for a reason that no other run makes up for."""
-        results = ((each.result, each.kind) for each in self.summary.expectations)
+        results = ((each.result, each.kind) for each in self.results)
         return (Result.INCONCLUSIVE, ResultKind.CHECK) in results
 
-    def _record(
-        self,
-        location: SourceLocation | None,
-        line: PlanLine,
-        text: str,
-        verdict: Verdict,
-        concern: Concern,
-    ) -> None:
-        further, known_bug = set(verdict.further), self.known_bug_at(location)
-        if isinstance(location, MarkedLocation):
-            line = replace(line, text=_MARK.sub("", line.text))
-        result = Result.XFAILED if known_bug and verdict.result is Result.FAILED else verdict.result
+    def _state(
+        self, line: str, text: str, claim: Claim, concern: Concern, marked: SourceLocation | None
+    ) -> int:
+        part, number = self.part.title if self.part else None, self.docket.new_number()
+        heading = Heading(line, text, concern, self.known_bug_at(marked), part)
+        self.docket.append(Stated(number, heading, claim, self._events.now()))
+        return number
+
+    def publish(self, number: int, location: SourceLocation | None) -> Finding:
+        """Tell everybody of a result that is new, and return it."""
+        finding = self.docket.finding(number)
+        assert finding is not None
+        line, text, verdict = finding.heading.line, finding.heading.text, finding.verdict
         self.has_failed_since_fault |= verdict.result is Result.FAILED and self.is_recording
-        self.summary.expectations.append(
-            ExpectationSummary(
-                line=str(line),
-                text=line.text or text,
-                result=result,
-                known_bug=known_bug,
-                concern=concern,
-                kind=verdict.kind,
-                symptom=verdict.symptom if verdict.result is Result.FAILED else "",
-                measured=verdict.measured,
-                wanted=verdict.wanted,
-                evidence=list(verdict.evidence),
-                data=verdict.data,
-                examples=list(verdict.examples),
-                further=[at for at, e in enumerate(verdict.evidence) if e in further],
-                at=None if result is Result.PASSED else self._events.now(),
-                witness=verdict.witness,
-                excuses=list(verdict.excuses) if result is Result.PASSED else [],
-                part=self.part.title if self.part else None,
-            )
-        )
-        self.summary.remarks += [e for e in verdict.remarks if e not in self.summary.remarks]
+        for remark in verdict.remarks:
+            self.remark(remark)
+        result = finding.result
         self.emit(
-            "expectation",
-            line=str(line),
-            text=line.text or text,
-            result=result.value,
-            measured=verdict.measured,
+            "expectation", line=line, text=text, result=result.value, measured=verdict.measured
         )
         if result is Result.FAILED:
-            self._announce(str(line), line.text or text, verdict.measured)
+            self._announce(line, text, verdict.measured)
             # An evicted simulation is repeated with the same history, so it loses no finding.
             is_real = not traits_of(self.config.options.backend).simulated
-            if concern is Concern.SAFETY and Seat.current is not None and is_real:
+            if finding.heading.concern is Concern.SAFETY and Seat.current is not None and is_real:
                 Seat.current.note_violation()
             self.check_failed(location)
         if self.config.options.debug and result is Result.FAILED and not self.quiet:
-            self._debug_here(f"{line}: {line.text or text}: {verdict.measured}")
+            self._debug_here(f"{line}: {text}: {verdict.measured}")
+        return finding
 
     def debug_error(self, error: BaseException) -> None:
         """With `--pdb`, open a debugger in the scenario body at the step that failed."""

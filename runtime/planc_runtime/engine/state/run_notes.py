@@ -5,9 +5,13 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
-from enum import Enum, auto
 
+from planc_runtime.engine.judge.docket import Docket
+from planc_runtime.engine.record.claims import Strength
+from planc_runtime.engine.record.entries import Comparable
 from planc_runtime.engine.scenario_config import Refusal, RefusedLoad
+from planc_runtime.results.redaction import Redactor
+from planc_runtime.results.story import Story
 from planc_runtime.results.summary import FaultSummary
 from planc_runtime.results.verdict_rule import Ending
 from planc_vocabulary.excuses import Excused
@@ -20,17 +24,6 @@ UNRECOVERED = "unrecovered"
 """The entry of a verdict's data with the workload and the operation that do not work again."""
 UNMEASURED = "its measures were not judged, because the scenario had only its stress run"
 """The doubt about a titled part that a declared run removes."""
-
-
-class Claim(Enum):
-    """What an expectation says about loads other than the declared one."""
-
-    INVARIANT = auto()
-    """It holds under any load."""
-    CONDITION = auto()
-    """It holds at any timing, but may rely on the service accepting the requests."""
-    WITNESS = auto()
-    """Something can happen, so one run that shows it is enough."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,10 +47,23 @@ class EndingError:
 
 
 @dataclass(slots=True)
+class Accounts:
+    """What a live run adds to its failures for a reader, by the numbers of their claims."""
+
+    stories: dict[int, Story] = field(default_factory=dict)
+    periods: dict[int, list[float]] = field(default_factory=dict)
+    """The time of the first request in an outage."""
+    log_lines: dict[int, list[str]] = field(default_factory=dict)
+    credentials: Redactor = field(default_factory=Redactor)
+    """The quoted arguments of requests that only their use reveals as secret."""
+
+
+@dataclass(slots=True)
 class RunNotes:
-    ending: Ending = Ending.UNDECIDED
-    claims: dict[str, Claim] = field(default_factory=dict)
-    """The claim of each `expect`, by its line."""
+    docket: Docket = field(default_factory=Docket)
+    accounts: Accounts = field(default_factory=Accounts)
+    claims: dict[str, Strength] = field(default_factory=dict)
+    """The strength of each `expect`, by its line."""
     remarks: list[str] = field(default_factory=list)
     """The remarks on the races that the run could not provoke or judge."""
     ended_before_load: bool = False
@@ -70,7 +76,7 @@ class RunNotes:
     is_partial: bool = False
     """True if a stress run has left something to the declared run."""
     results_before: dict[str, int] = field(default_factory=dict)
-    """How many results preceded the first step of each line. Virtual time cannot order them."""
+    """How many claims preceded the first step of each line. Virtual time cannot order them."""
     has_added_clients: bool = False
     """True if a stress run has sent some load with more clients than the plan has."""
     turned_away: int = 0
@@ -78,7 +84,7 @@ class RunNotes:
     errors: Counter[str] = field(default_factory=Counter)
     """The operations of loads that ended with an error or a timeout before the first fault."""
     provisional: list[Callable[[], None]] = field(default_factory=list)
-    """Each revises a result that has relied on a later line, once the body has ended."""
+    """Each looks again at what has relied on a later line, once the body has ended."""
     outages: dict[tuple[str, str | None], Excused] = field(default_factory=dict)
     """The excuse of each workload and operation that the plan expects to end in an outage, or
     that fails without a fault. The operation None stands for all.
@@ -105,3 +111,31 @@ class RunNotes:
     is_running_system: bool = False
     systems: Collection[str] = ()
     """See `NamesSystems`."""
+
+    @property
+    def ending(self) -> Ending:
+        return self.docket.ending
+
+    def comparable(self) -> Comparable:
+        """Return what the record must have, so that a stored run can be joined with the other."""
+        return Comparable(
+            tuple(self.claims.items()),
+            self.turned_away,
+            tuple(self.errors.items()),
+            tuple((*key, excuse) for key, excuse in self.outages.items()),
+            self.is_partial,
+            self.has_added_clients,
+            self.is_running_system,
+        )
+
+    @classmethod
+    def of(cls, stored: Comparable) -> RunNotes:
+        return cls(
+            claims=dict(stored.strengths),
+            turned_away=stored.turned_away,
+            errors=Counter(dict(stored.errors)),
+            outages={(workload, name): excuse for workload, name, excuse in stored.outages},
+            is_partial=stored.is_partial,
+            has_added_clients=stored.has_added_clients,
+            is_running_system=stored.is_running_system,
+        )

@@ -5,15 +5,12 @@ derived.
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, NamedTuple
 
-from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
-from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.history.windows import Intervals, Timeline
 from planc_runtime.plan.entities import Workload
 from planc_runtime.workloads import LoadStats
@@ -30,16 +27,6 @@ class BlockRecord:
     end: float
     loads: list[LoadStats]
     driven: bool = True
-    lag_checked: bool = False
-    """True once `find largest` has checked that the load generator kept up."""
-
-
-class Judgement(NamedTuple):
-    """An expectation on a measure, which has judged the runs before it."""
-
-    at: float
-    workload: str | None
-    of_nodes: bool
 
 
 class MajorityOutage(NamedTuple):
@@ -54,7 +41,6 @@ class MajorityOutage(NamedTuple):
 @dataclass(slots=True)
 class RunPhases:
     now: Callable[[], float]
-    _oplog: OperationLog
     _faults: ActiveFaults
     blocks: list[BlockRecord] = field(default_factory=list)
     workloads: list[Workload] = field(default_factory=list)
@@ -69,13 +55,10 @@ class RunPhases:
     """The start of the load that is running now."""
     since: float = -math.inf
     """The start of the measured part of the run: that of the current `find largest` trial."""
-    judgements: list[Judgement] = field(default_factory=list)
     part_since: float = -math.inf
     """The start of the titled part that is running now."""
     limited: set[int] = field(default_factory=set)
     """The indices of the unserved operations that a limit on errors has counted."""
-    judged_until: float = -math.inf
-    """In the copy for one measure, the time before which it leaves the runs out."""
     vain_waits: dict[str, list[tuple[float, float]]] = field(default_factory=dict)
     """For each cluster, the spans in which planc has asked it without getting any service."""
     divisions: list[Division] = field(default_factory=list)
@@ -99,41 +82,6 @@ class RunPhases:
         spans = Intervals.union(self.vain_waits.get(cluster, ()))
         return spans.within(self.last_change, self.now()).duration
 
-    @property
-    def measured_since(self) -> float:
-        return max(self.since, self.judged_until)
-
-    @property
-    def measured_blocks(self) -> Sequence[BlockRecord]:
-        return [block for block in self.blocks if block.start >= self.measured_since]
-
-    @property
-    def measured_history(self) -> History:
-        """The operations that measures are computed from, without steps and subscribers."""
-        since = self.measured_since
-        if since == -math.inf and not self._oplog.has_steps:
-            return self._oplog.history
-        return self._oplog.history.where(
-            lambda o: (
-                o.intended >= since
-                and bool(o.workload or o.f == "final_read")
-                and not is_stream_event(o)
-            )
-        )
-
-    def timeline(self) -> Timeline:
-        """Return the span of the load, or of the whole run without one, with faults and marks."""
-        driven = [block for block in self.measured_blocks if block.driven] or self.measured_blocks
-        start = min((block.start for block in driven), default=max(0.0, self.measured_since))
-        end = max((block.end for block in driven), default=self.now())
-        return Timeline(start, end, self._faults.windows(), dict(self.marks))
-
-    def measured_timeline(self) -> Timeline:
-        """Return the timeline without the faults that ended before `since`."""
-        whole = self.timeline()
-        faults = [each for each in whole.faults if each.end is None or each.end > self.since]
-        return replace(whole, faults=faults)
-
     def whole_run(self) -> Timeline:
         """Return the timeline from the start until now, including time without load."""
-        return replace(self.timeline(), start=0.0, end=self.now())
+        return Timeline(0.0, self.now(), self._faults.windows(), dict(self.marks))

@@ -14,10 +14,10 @@ from enum import Enum, auto
 
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.overload.patience import PROMPT, Patience
+from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.excuses import LATE_WAIT
 
 _LAST_ATTEMPT = 30.0
@@ -51,7 +51,7 @@ class WaitExtender:
     phases: RunPhases
     faults: ActiveFaults
     time_limit: TimeLimit
-    summary: ScenarioSummary
+    recorder: Recorder
 
     async def extend(
         self, since: float, bound: float, attempt: Callable[[], Awaitable[Evidence]], pause: float
@@ -80,7 +80,7 @@ class WaitExtender:
 
     def mention(self, subject: str, bound: float, extension: Extension) -> None:
         """Record that the scenario went on after a wait that ended only in its extension."""
-        self.summary.add_excuse(
+        self.recorder.excuse(
             LATE_WAIT.used(
                 1, subject=subject, seconds=extension.elapsed, bound=bound, cause=extension.cause
             )

@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from planc_runtime.checkers.measures.interval_comparison import Bounds, decide
-from planc_runtime.engine.judge.measures import MeasureChecks
 from planc_runtime.engine.monitor.condition_sampler import Sample, sample_condition
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -23,6 +21,10 @@ from planc_runtime.plan.expectations import Measure
 from planc_runtime.plan.expr import Binary, describe, value_of
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scope import Missing
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.watches.recent_measures import RecentMeasures
+
 
 INTERVAL = 1.0
 """Seconds between two evaluations of a call or a measure."""
@@ -50,7 +52,7 @@ class AbortMonitor:
     oplog: OperationLog
     faults: ActiveFaults
     conditions: Conditions
-    measures: MeasureChecks
+    measures: Callable[[], RecentMeasures]
     _watches: dict[_Watch, asyncio.Task[None]] = field(default_factory=dict)
     _body: asyncio.Task[Any] | None = None
     _error: BaseException | None = None
@@ -131,7 +133,9 @@ class AbortMonitor:
                 condition, self.context, conditions.observations, watch.since
             )
         try:
-            found = self.measures.measure_recent(condition.left, WINDOW)
+            from planc_runtime.checkers.measures.interval_comparison import Bounds, decide
+
+            found = self.measures().measure_recent(condition.left, WINDOW)
             limit = Bounds.exactly(float(value_of(condition.right, self.context.scope())))
         except Missing as missing:
             return Sample(None, [missing.message])

@@ -1,7 +1,7 @@
 """The `find largest` statement: a binary search for the largest value for which a block passes.
 
 Values are tried sequentially on the same nodes, and each trial is measured from its own start. Its
-expectations are removed from the scenario's and steer the search. The search is reported as one
+claims are withdrawn from the scenario and steer the search. The search is reported as one
 expectation with all trials as data.
 
 A safety violation is not a threshold: it stays among the scenario's expectations and ends the
@@ -12,14 +12,17 @@ from __future__ import annotations
 
 import math
 from collections.abc import AsyncIterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
-from planc_runtime.engine.judge.run_doubts import InconclusiveReasons
+from planc_runtime.engine.judge.run_doubts import RunDoubts
+from planc_runtime.engine.judge.selection import MeasuredRuns
+from planc_runtime.engine.record.entries import OfTrial, Withdrawn
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.backlog_drain import BacklogDrain
+from planc_runtime.engine.statements.open_claims import OpenClaims
 from planc_runtime.errors import StepFailed
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.text_conversion import scalar_text
@@ -53,19 +56,19 @@ class LargestSearch(AsyncIterator[Expr]):
         context: EvalContext,
         recorder: Recorder,
         phases: RunPhases,
-        inconclusive: InconclusiveReasons,
+        claims: OpenClaims,
         backlog: BacklogDrain,
         location: SourceLocation,
         name: str,
         values: Any,
         unit: str,
-        thresholds: list[ExpectationSummary],
+        thresholds: set[int],
     ) -> None:
         self._thresholds = thresholds
         self._context = context
         self._recorder = recorder
         self._phases = phases
-        self._inconclusive = inconclusive
+        self._claims = claims
         self._backlog_drain = backlog
         self._location = location
         self._name = name
@@ -79,7 +82,7 @@ class LargestSearch(AsyncIterator[Expr]):
         self._trials: dict[int, SearchTrial] = {}
         self._current_index: int | None = None
         self._first_expectation = 0
-        """The index of this trial's first entry in the scenario's expectations."""
+        """The number of this trial's first claim."""
         self._first_workload = 0
         self._backlog = ""
         """The reason why this trial may be measuring the backlog of the previous one."""
@@ -90,6 +93,7 @@ class LargestSearch(AsyncIterator[Expr]):
         return self
 
     async def __anext__(self) -> Expr:
+        await self._claims.settle()
         began = self._phases.since
         if self._current_index is not None and self._evaluate(self._current_index):
             raise StopAsyncIteration
@@ -102,7 +106,7 @@ class LargestSearch(AsyncIterator[Expr]):
         self._first_workload = len(self._phases.workloads)
         self._current_index = (self._passing_index + self._failing_index) // 2
         value = self._values[self._current_index]
-        self._first_expectation = len(self._recorder.summary.expectations)
+        self._first_expectation = self._recorder.docket.next_number
         self._phases.since = self._context.now()
         self._recorder.is_searching = True
         self._recorder.emit_step(self._location, f"{self._name} = {self._format_value(value)}")
@@ -110,25 +114,22 @@ class LargestSearch(AsyncIterator[Expr]):
 
     def _evaluate(self, index: int) -> bool:
         """Evaluate a trial and narrow the search. Return whether it violated a safety property."""
-        expectations = self._recorder.summary.expectations
-        results = expectations[self._first_expectation :]
-        lag_reason = next(self._inconclusive.slow_generators(self._phases.measured_blocks), None)
-        del expectations[self._first_expectation :]
-        for block in self._phases.measured_blocks:
-            block.lag_checked = True
+        docket, lag_reason = self._recorder.docket, self._check_generators()
+        findings = docket.findings_from(self._first_expectation)
         self._phases.since = -math.inf
         self._recorder.is_searching = False
-        thresholds = set(map(id, self._thresholds))
+        safety = (each for each in findings if each.heading.concern is Concern.SAFETY)
+        invariants = [each for each in safety if each.number not in self._thresholds]
         self._thresholds.clear()
-        invariants = [e for e in results if e.concern is Concern.SAFETY and id(e) not in thresholds]
-        violations = [each for each in invariants if each.result is Result.FAILED]
-        known = [e for e in invariants if e.known_bug and e.result is not Result.INCONCLUSIVE]
-        for each in (*violations, *known):
-            each.measured = (
-                f"at {self._name} = {self._format_value(self._values[index])}: {each.measured}"
-            )
-        expectations += (*violations, *known)
-        limits = [each for each in results if all(each is not e for e in known)]
+        violations = [each.number for each in invariants if each.result is Result.FAILED]
+        decided = (each for each in invariants if each.result is not Result.INCONCLUSIVE)
+        with_mark = {each.number: each.shown for each in decided if each.heading.known_bug}
+        kept = (*violations, *with_mark)
+        docket.append(Withdrawn(tuple(e.number for e in findings if e.number not in kept)))
+        label = f"at {self._name} = {self._format_value(self._values[index])}: "
+        docket.append(OfTrial(kept, label))
+        results, known = [each.shown for each in findings], list(with_mark.values())
+        limits = [each.shown for each in findings if each.number not in with_mark]
         self._known_bug = known_bugs_of(limits) or self._known_bug
         result, because, kind = _result([*map(_as_limit, limits)] or known, lag_reason)
         if result is Result.FAILED and self._backlog:
@@ -139,6 +140,14 @@ class LargestSearch(AsyncIterator[Expr]):
         else:
             self._failing_index = index
         return bool(violations)
+
+    def _check_generators(self) -> Reason | None:
+        """Return why the trial's load was too slow. The scenario does not answer for that."""
+        record = self._claims.clerk.current()
+        blocks = MeasuredRuns.of(record).blocks
+        for block in blocks:
+            record.append(replace(block, lag_checked=True))
+        return next(RunDoubts(record, self._recorder.docket.findings).slow_generators(blocks), None)
 
     def _conclude(self) -> None:
         failing_trial = self._trials.get(self._failing_index)
@@ -177,10 +186,12 @@ class LargestSearch(AsyncIterator[Expr]):
         missed = failing_trial.expectations if failing_trial and result is Result.FAILED else []
         known_bug = "" if any(e.result is Result.FAILED for e in missed) else self._known_bug
         self._recorder.record_expectation(
-            marked(self._location, known_bug), self._statement_text, verdict, Concern.SERVICE
+            marked(self._location, known_bug),
+            self._statement_text,
+            verdict,
+            Concern.SERVICE,
+            is_block=True,
         )
-        results = self._recorder.summary.expectations[-1]
-        results.text = results.text.removesuffix("{").rstrip()
 
     def _format_value(self, value: float) -> str:
         return show_literal(value, self._unit) if self._unit else scalar_text(value)

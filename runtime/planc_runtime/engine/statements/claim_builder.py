@@ -1,27 +1,42 @@
-"""Dispatcher that evaluates each expectation as a history check, a measurement or a plain
-condition.
+"""The translation of an `expect` into a claim, which has the values that its line sees.
+
+What concerns the run as a whole is left to the judge. A condition on the running system is looked
+at here, because that moment does not return.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.engine.judge.combinators import best, negated, worst
-from planc_runtime.engine.judge.durability import DurabilityChecks
-from planc_runtime.engine.judge.exposure import OverlapCheck
-from planc_runtime.engine.judge.fault_evidence import with_unserved_faults
-from planc_runtime.engine.judge.measures import MeasureChecks
-from planc_runtime.engine.judge.properties import HistoryChecks
-from planc_runtime.engine.judge.selection import shared_history
+from planc_runtime.engine.clients.sent_operations import is_api
+from planc_runtime.engine.judge.combinators import worst
 from planc_runtime.engine.monitor.condition_sampler import Sample
+from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
+from planc_runtime.engine.record.claims import (
+    Claim,
+    Compound,
+    Durability,
+    Limit,
+    Measured,
+    MetricSamples,
+    NoRegression,
+    Property,
+    Quantity,
+    Seen,
+    Tolerated,
+    WorkloadName,
+)
+from planc_runtime.engine.state.clerk import client_facts
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
+from planc_runtime.engine.statements.expectation_kinds import MIRRORED
 from planc_runtime.engine.temporal_condition_evaluator import (
     Conditions,
     evidence,
@@ -33,10 +48,11 @@ from planc_runtime.engine.temporal_condition_evaluator import (
 from planc_runtime.engine.watches.log_checks import LogChecks
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
+from planc_runtime.plan.ambiguous_names import stable_text
 from planc_runtime.plan.call_results import per_node
 from planc_runtime.plan.compound_expr import Both, Either, Negate
 from planc_runtime.plan.cross_service import Agrees, Appears
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expectations import (
     AcknowledgedWrites,
     HistoryIs,
@@ -48,69 +64,145 @@ from planc_runtime.plan.expectations import (
     Reached,
     RunExpectation,
 )
-from planc_runtime.plan.expr import Binary, Expr, describe
+from planc_runtime.plan.expr import Binary, Expr, describe, value_of
+from planc_runtime.plan.library_loader import declared
+from planc_runtime.plan.scope import Missing
+from planc_vocabulary.implied_checks import OF_LOCKS
+from planc_vocabulary.measures import MEASURES_BY_LABEL
 
 if TYPE_CHECKING:
-    from planc_runtime.engine.judge.baseline_comparison import Baselines
     from planc_runtime.engine.watches.cross_service_checks import CrossServiceChecks
+    from planc_runtime.engine.watches.recent_measures import RecentMeasures
 
 
 @dataclass(frozen=True, slots=True)
-class ExpectationEvaluator:
-    """Dispatcher from each kind of expectation to its checker."""
-
+class ClaimBuilder:
+    recorder: Recorder
     context: EvalContext
     oplog: OperationLog
     phases: RunPhases
     observations: Observations
     conditions: Conditions
     explorer: StateMachineExplorer
-    history_checks: HistoryChecks
     log_checks: LogChecks
-    measure_checks: MeasureChecks
-    baselines: Callable[[], Baselines]
+    measures: Callable[[], RecentMeasures]
+    gauges: ResourceGauges
     cross_service_checks: Callable[[], CrossServiceChecks]
-    overlap_check: OverlapCheck
 
-    async def evaluate_expectation(self, expectation: Any, window: Window | None) -> Verdict:
-        """Return the verdict on an expectation, optionally restricted to a window of the run."""
+    async def claim_of(self, expectation: Any, window: Window | None) -> Claim:
+        """Return the claim of an expectation, optionally restricted to a window of the run."""
         match expectation:
             case HistoryIs():
-                verdict = await self.history_checks.history_is(expectation, window)
-                if not expectation.holds:
-                    return verdict
-                return self._exposed(verdict, expectation.workload)
-            case AcknowledgedWrites():
-                verdict = await DurabilityChecks(self.history_checks).acknowledged_writes(
-                    expectation
-                )
-                return verdict if expectation.lost else self._exposed(verdict, None)
+                return self._property(expectation, window)
+            case AcknowledgedWrites(lost=lost):
+                return Durability(self._number(), expectation.describe(), not lost, self._asks_api)
+            case Near() | NotSlower() | Binary() if needs_checker(expectation):
+                try:
+                    return await self._of_measure(expectation, window)
+                except Missing as missing:
+                    return Seen(
+                        Verdict(Result.INCONCLUSIVE, missing.message, describe(expectation))
+                    )
+            case Negate(inner=inner) if needs_checker(inner):
+                return Compound("not", (await self.claim_of(inner, window),))
+            case Either() | Both() if needs_checker(expectation):
+                parts = [
+                    await self.claim_of(e, window) for e in (expectation.left, expectation.right)
+                ]
+                return Compound("or" if isinstance(expectation, Either) else "and", tuple(parts))
+        return Seen(await self._look(expectation, window))
+
+    def _number(self) -> int:
+        return self.recorder.docket.new_number()
+
+    @property
+    def _asks_api(self) -> bool:
+        clients = (*(e.client for e in self.phases.workloads), *(e for e, _ in self.oplog.calls))
+        return any(map(is_api, clients))
+
+    def _property(self, wanted: HistoryIs, window: Window | None) -> Property:
+        names = self.recorder.config.declaration.body.__globals__
+        clients = declared(names, Client) if wanted.prop in OF_LOCKS else ()
+        return Property(
+            self._number(),
+            wanted.prop,
+            self._asks_api,
+            wanted.holds,
+            _name_of(wanted.workload),
+            wanted.model,
+            window,
+            tuple(client_facts(each) for each in clients if each.lease is not None),
+        )
+
+    async def _of_measure(self, wanted: Near | NotSlower | Binary, window: Window | None) -> Claim:
+        """Raises Missing if an operand has no value."""
+        self.measures().mark_forgotten_keys(self.oplog.history.operations)
+        if isinstance(wanted, Binary):
+            return await self._limit(wanted, window)
+        assert isinstance(wanted.measure, Measure)
+        measure = await self._measured(wanted.measure, window)
+        if isinstance(wanted, NotSlower):
+            by = float(value_of(wanted.by, self.context.scope()))
+            return NoRegression(self._number(), stable_text(wanted.describe), measure, by)
+        target = await self._quantity(wanted.target, window)
+        share = float(value_of(wanted.share, self.context.scope()))
+        return Tolerated(wanted.describe(), measure, share, target)
+
+    async def _limit(self, wanted: Binary, window: Window | None) -> Claim:
+        if not isinstance(wanted.left, Measure) and isinstance(wanted.right, Measure):
+            wanted = Binary(MIRRORED.get(wanted.symbol, wanted.symbol), wanted.right, wanted.left)
+        if not isinstance(wanted.left, Measure) or wanted.symbol not in (*MIRRORED, "==", "!="):
+            reason = "cannot be checked: a measure must be one side of a comparison"
+            return Seen(Verdict(Result.INCONCLUSIVE, f"`{wanted.describe()}` {reason}"))
+        measure = await self._measured(wanted.left, window)
+        limit = await self._quantity(wanted.right, window)
+        return Limit(wanted.describe(), measure, wanted.symbol, limit)
+
+    async def _quantity(self, operand: Any, window: Window | None) -> Quantity:
+        if isinstance(operand, Measure):
+            return await self._measured(operand, window)
+        return float(value_of(operand, self.context.scope()))
+
+    async def _measured(self, wanted: Measure, window: Window | None) -> Measured:
+        """The measure's own window takes precedence."""
+        readings = metric = None
+        if wanted.metric is not None:
+            metric = await self._metric(wanted)
+        elif wanted.target is not None:
+            readings = self.gauges.readings(wanted.target, MEASURES_BY_LABEL[wanted.name].gauge)
+        return Measured(
+            wanted.name,
+            wanted.describe(),
+            wanted.stat,
+            None if wanted.of is None else str(value_of(wanted.of, self.context.scope())),
+            _name_of(wanted.on),
+            wanted.window or window,
+            self.phases.part_since,
+            readings,
+            metric,
+        )
+
+    async def _metric(self, wanted: Measure) -> MetricSamples:
+        scraper, nodes = self.measures().scraper, self.measures().nodes_of(wanted)
+        await scraper.scrape(nodes)
+        failures = {
+            node.display_name: tuple((e.moment, e.reason) for e in scraper.last_failures(node))
+            for node in nodes
+            if node.running
+        }
+        name = str(value_of(wanted.metric, self.context.scope()))
+        return MetricSamples(name, self.measures().scraped(wanted), failures)
+
+    async def _look(self, expectation: Any, window: Window | None) -> Verdict:
+        match expectation:
             case Appears() | Agrees():
                 return await self.cross_service_checks().check(expectation)
             case IllegalRefused():
                 return self._illegal()
-            case Near():
-                return await self.measure_checks.check_near(expectation, window)
             case NoLogLine():
                 return self.log_checks.no_log_line(expectation, window)
             case Reached():
                 return self.log_checks.reached(expectation, window)
-            case NotSlower():
-                assert isinstance(expectation.measure, Measure)
-                check = partial(self.baselines().not_slower, expectation, window)
-                return self.measure_checks.judged(check, expectation.measure, window)
-            case Negate(inner=inner) if needs_checker(inner):
-                return negated(await self.evaluate_expectation(inner, window))
-            case Either(left=left, right=right) if needs_checker(left) or needs_checker(right):
-                return best(
-                    *[await self.evaluate_expectation(side, window) for side in (left, right)]
-                )
-            case Both(left=left, right=right) if needs_checker(left) or needs_checker(right):
-                return worst(
-                    *[await self.evaluate_expectation(side, window) for side in (left, right)]
-                )
-            case Binary() if needs_checker(expectation):
-                return await self.measure_checks.check_comparison(expectation, window)
         check_now = partial(self._condition, expectation)
         if window is None:
             return await check_now()
@@ -119,21 +211,6 @@ class ExpectationEvaluator:
         return await condition_in_window(
             expectation, window, self.context, self.oplog, self.phases, check_now
         )
-
-    async def judge_again(
-        self, expectation: Any, window: Window | None, earlier: Result
-    ) -> Verdict:
-        """Return the verdict on a property of the history, on the requests that have been sent."""
-        # More requests take nothing from the power of a check that has been decided.
-        is_open = earlier is Result.INCONCLUSIVE
-        checks = replace(self.history_checks, gathers=False, measures_power=is_open)
-        return await replace(self, history_checks=checks).evaluate_expectation(expectation, window)
-
-    def _exposed(self, verdict: Verdict, workload: Workload | None) -> Verdict:
-        """Add to the verdict on a property what the load has not exposed it to."""
-        checks, history = self.history_checks, shared_history(workload, self.oplog, self.phases)
-        verdict = self.overlap_check.exposed(verdict, workload)
-        return with_unserved_faults(verdict, history, checks.faults, checks.topology)
 
     def _illegal(self) -> Verdict:
         if not self.explorer.explorations:
@@ -170,3 +247,7 @@ def needs_checker(thing: Any) -> bool:
     return isinstance(thing, RunExpectation) or (
         isinstance(thing, Expr) and any(needs_checker(part) for part in thing.parts())
     )
+
+
+def _name_of(workload: Workload | None) -> WorkloadName | None:
+    return None if workload is None else WorkloadName(workload.name, workload.key_name)

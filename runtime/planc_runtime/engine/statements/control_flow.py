@@ -25,7 +25,8 @@ from planc_runtime.engine.temporal_condition_evaluator import Conditions, Invari
 from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.plan.actions import At, Step
 from planc_runtime.plan.call_conditions import CallCondition
-from planc_runtime.plan.expr import Expr, NamedValue, describe, prefetch
+from planc_runtime.plan.compound_expr import Call
+from planc_runtime.plan.expr import Expr, NamedValue, describe, prefetch, subexpressions
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.status_reads import status_reads
 from planc_runtime.plan.truth import is_true
@@ -69,7 +70,7 @@ class ControlFlow:
             case "abort_when":
                 await self.abort_when(step.arguments[0], step.location)
             case _:
-                earlier = len(self.recorder.summary.expectations)
+                earlier = self.recorder.docket.next_number
                 await self.steps.take(step, in_block=not is_alone)
                 if self.timeline is not None and step.kind in ("expect", "eventually", "stays"):
                     self.timeline.note_check(step.location, earlier, self.context.now())
@@ -114,6 +115,9 @@ class ControlFlow:
 
     async def when(self, condition: Any) -> bool:
         """Decide a branch, and wait briefly for the nodes that do not respond."""
+        if any(isinstance(e, Call) and e.name == "failed" for e in subexpressions(condition)):
+            await self.steps.claims.settle()
+        await self.steps.claims.settle_before_check(condition)
         await self.steps.starting.wait_for(condition)
         found = await self.conditions.sample_now(condition)
         if found.holds is None:
@@ -159,9 +163,10 @@ class ControlFlow:
             await asyncio.sleep(max(0.0, began + _SHORTEST_ROUND - clock()))
 
     async def _sample(self, condition: Any, since: float) -> Sample:
+        await self.steps.claims.settle()
         await self.context.refresh(condition)
         if isinstance(condition, CallCondition):
-            self.steps.properties.close_for(condition)
             self.steps.late_effects.note_calls_in(condition)
-            return await self.conditions.sample_call(condition, since)
+            async with self.steps.claims.requesting(condition):
+                return await self.conditions.sample_call(condition, since)
         return await sample_condition(condition, self.context, self.conditions.observations, since)

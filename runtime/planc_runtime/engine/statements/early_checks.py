@@ -10,11 +10,10 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from planc_runtime.engine.record.entries import Premature
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.faults.active_fault_registry import ActiveFault
-from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.results.summary import ExpectationSummary
 
 
 class Place(NamedTuple):
@@ -39,7 +38,7 @@ class _Check:
     scheduled: int
     """The nested `at` statements that the block had reached before its first round."""
     ended: float = 0.0
-    results: list[ExpectationSummary] = field(default_factory=list)
+    claims: list[int] = field(default_factory=list)
 
 
 @dataclass(slots=True)
@@ -50,11 +49,11 @@ class EarlyChecks:
     _places: dict[ActiveFault, Place] = field(default_factory=dict)
     _checks: dict[tuple[int, SourceLocation | None], _Check] = field(default_factory=dict)
 
-    def revise_passes(self) -> None:
-        """Make each pass inconclusive that came too early. Call this when the block has ended."""
+    def record_early_ones(self, now: float) -> None:
+        """Record each check that came too early. Call this when the block has ended."""
         for (line, location), check in self._checks.items():
             if fault := self._missed_fault(line, check):
-                self._revise(location, check, fault)
+                self._record(location, check, fault, now)
 
     def note_fault(self, fault: ActiveFault) -> bool:
         """See `ActiveFaults.listeners`."""
@@ -65,12 +64,15 @@ class EarlyChecks:
     def note_check(
         self, location: SourceLocation | None, first_result: int, scheduled: int, now: float
     ) -> None:
-        """Note a check that has just ended. `first_result` counts the results before it began."""
+        """Note a check that has just ended. `first_result` counts the claims before it began."""
         if (place := PLACE.get()) is None or place.has_at:
             return
         check = self._checks.setdefault((place.line, location), _Check(scheduled))
-        line, results = self.recorder.line_of(location), self.recorder.summary.expectations
-        check.results += [each for each in results[first_result:] if each.line == line]
+        line, later = (
+            self.recorder.line_of(location),
+            self.recorder.docket.findings_from(first_result),
+        )
+        check.claims += [each.number for each in later if each.heading.line == line]
         check.ended = now
 
     def _missed_fault(self, line: int, check: _Check) -> ActiveFault | None:
@@ -86,13 +88,10 @@ class EarlyChecks:
         others = (e for e, place in above if place.line < line or place.nested_at)
         return next((each for each in others if each.record.start > check.ended), None)
 
-    def _revise(self, location: SourceLocation | None, check: _Check, fault: ActiveFault) -> None:
-        measured = (
-            f"it ended at {check.ended:.3f} s, before `{fault.record.name}` above it began at "
-            f"{fault.record.start:.3f} s: a line without `at` starts with its block, so move it "
-            "after the block, or give it an `at`"
-        )
-        for each in check.results:
-            if each.result is Result.PASSED and self.recorder.holds(each):
-                verdict = Verdict(Result.INCONCLUSIVE, measured, each.wanted)
-                self.recorder.revise(each, location, verdict)
+    def _record(
+        self, location: SourceLocation | None, check: _Check, fault: ActiveFault, now: float
+    ) -> None:
+        passes, own = tuple(filter(self.recorder.has_passed, check.claims)), fault.record
+        self.recorder.docket.append(Premature(passes, check.ended, own.name, own.start, now))
+        for number in passes:
+            self.recorder.publish(number, location)

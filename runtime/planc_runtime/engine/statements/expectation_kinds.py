@@ -7,11 +7,11 @@ this classification to distinguish the two cases.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from planc_runtime.engine.state.run_notes import Claim
+from planc_runtime.engine.record.claims import Strength
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
@@ -31,7 +31,7 @@ from planc_runtime.plan.expectations import (
     NotSlower,
     Reached,
 )
-from planc_runtime.plan.expr import Binary, Expr, Var
+from planc_runtime.plan.expr import Binary, Expr, Var, subexpressions
 from planc_vocabulary.measures import ERROR_MEASURES, MEASURES
 
 SERVED = frozenset(row.label for row in MEASURES.values() if row.better == "higher")
@@ -74,18 +74,20 @@ def is_invariant(expectation: Any) -> bool:
     return isinstance(expectation, Expr) and any(map(is_invariant, expectation.parts()))
 
 
-def claim_of(expectation: Any) -> Claim:
+def strength_of(expectation: Any) -> Strength:
     match expectation:
         case HistoryIs(holds=False) | AcknowledgedWrites(lost=True) | Reached():
-            return Claim.WITNESS
+            return Strength.WITNESS
         case HistoryIs() | AcknowledgedWrites() | IllegalRefused() | Appears() | Agrees():
-            return Claim.INVARIANT
-        case Negate(inner=inner) if claim_of(inner) is not Claim.CONDITION:
-            return Claim.WITNESS if claim_of(inner) is Claim.INVARIANT else Claim.INVARIANT
+            return Strength.INVARIANT
+        case Negate(inner=inner) if strength_of(inner) is not Strength.CONDITION:
+            return (
+                Strength.WITNESS if strength_of(inner) is Strength.INVARIANT else Strength.INVARIANT
+            )
         case Both(left=left, right=right):
-            claims = {claim_of(left), claim_of(right)}
-            return next(each for each in Claim if each in claims)
-    return Claim.CONDITION
+            claims = {strength_of(left), strength_of(right)}
+            return next(each for each in Strength if each in claims)
+    return Strength.CONDITION
 
 
 def limits_errors(expectation: Any) -> bool:
@@ -158,3 +160,19 @@ def refuses_service(wanted: Binary) -> bool:
     return symbol in ("<", "<=") or (
         symbol == "==" and isinstance(right, int | float) and not right
     )
+
+
+def measures_in(expectation: Any) -> Iterator[Measure]:
+    """Yield the measures that an expectation judges."""
+    match expectation:
+        case Measure():
+            yield expectation
+        case Near() | NotSlower():
+            yield from measures_in(expectation.measure)
+        case Expr():
+            for part in expectation.parts():
+                yield from measures_in(part)
+
+
+def has_property(thing: Any) -> bool:
+    return any(isinstance(each, HistoryIs | AcknowledgedWrites) for each in subexpressions(thing))

@@ -118,6 +118,10 @@ class Interpreter:
         """Complete what the last statement has left open."""
         await self._steps.end_body()
 
+    async def settle(self) -> None:
+        """Examine the claims that have waited for the checks next to them."""
+        await self._steps.claims.settle()
+
     async def explain_failed_step(self) -> None:
         """Look for the violation behind a step that has ended the body."""
 
@@ -169,6 +173,7 @@ class Interpreter:
         if self._has_run_first_statement:
             self._has_run_first_statement = False
             return
+        await self.settle()
         self._recorder.emit_step(action.location or caller_location(), action.describe())
         await self._injector.perform(action)
 
@@ -184,8 +189,9 @@ class Interpreter:
         may_fail: bool = False,
     ) -> Expr:
         location = caller_location()
-        self._recorder.emit_step(location, f"call {client.name}.{op}")
         step = Step("call", (client, op, *args), {"on": on, "origin": origin}, location)
+        await self._steps.claims.settle_before(step)
+        self._recorder.emit_step(location, f"call {client.name}.{op}")
         must = self._config.declaration.must_succeed(may_fail)
         return self._defined(await self._steps.request(step, must=must), step)
 
@@ -227,6 +233,7 @@ class Interpreter:
 
     async def cluster(self, name: str, *members: Nodes, **settings: Any) -> Cluster:
         declared = declaration_builders.cluster(name, *members, **settings)
+        await self.settle()
         with spending(Phase.START):
             await self._launcher.launch([declared])
         return declared
@@ -322,12 +329,14 @@ class Interpreter:
         self, expectation: Any, window: Window | None = None, *, xfail: str = ""
     ) -> None:
         with self._recorder.in_phase(Phase.CHECK, caller_location()):
-            await self._steps.expect(marked(caller_location(), xfail), expectation, window)
+            location = marked(caller_location(), xfail)
+            await self._steps.expect(location, expectation, window, may_postpone=True)
 
     async def explore(self, machine: StateMachine, steps: Any, *, xfail: str = "") -> None:
         location = marked(caller_location(), xfail)
         count = int(check_limit(limits.REPEATS, number(steps, self._context.scope())))
-        self._steps.properties.close()
+        await self.settle()
+        self._steps.claims.close()
         await self._steps.starting.wait_for_all()
         with self._controls.exploration(location):
             found = await self._explorer.explore(machine, count)
@@ -337,7 +346,8 @@ class Interpreter:
 
     async def explore_together(self, *entries: BlockEntry, seconds: float | None = None) -> None:
         block = ExploreTogether.of(entries, seconds, caller_location())
-        self._steps.properties.close()
+        await self.settle()
+        self._steps.claims.close()
         await self._steps.starting.wait_for_all()
         with self._recorder.in_phase(Phase.TRIALS, block.location):
             await self._overlaps(block, self._definitions)
@@ -354,7 +364,8 @@ class Interpreter:
         location = marked(caller_location(), xfail)
         text = f"play {schedule.name} over {client.name}"
         self._recorder.emit_step(location, text)
-        self._steps.properties.close()
+        await self.settle()
+        self._steps.claims.close()
         await self._steps.starting.wait_for_all()
         verdict = await self._executor.play(schedule, client, at, showing)
         self._recorder.record_expectation(location, text, verdict)

@@ -13,13 +13,13 @@ from dataclasses import dataclass, field, fields, is_dataclass
 from typing import Any, NamedTuple
 
 from planc_runtime.backends.catalog import traits_of
+from planc_runtime.engine.judge.findings import Finding
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import KnownSymptom
 from planc_runtime.history.verdict import Result
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.scenario_runs import Run
 
 _SECOND_CHANCE = 5.0
@@ -40,12 +40,12 @@ class KnownSymptoms:
     """Counts the requests that a working service has refused as too many."""
     _symptoms: list[_Symptom] = field(default_factory=list)
 
-    def note(self, condition: Any, bound: float, found: ExpectationSummary) -> None:
+    def note(self, condition: Any, bound: float, found: Finding) -> None:
         """Take the result of a check that could wait for `bound` seconds."""
         if found.result is Result.PASSED:
             self.forget(condition)
         elif found.result is Result.FAILED and self._applies():
-            self._symptoms.append(_Symptom(condition, bound, found.line))
+            self._symptoms.append(_Symptom(condition, bound, found.heading.line))
 
     def forget(self, condition: Any) -> None:
         """Give a condition its whole bound again, because it has held."""

@@ -67,7 +67,7 @@ class LateEffects:
 
     def note_step(self, step: Step | None) -> None:
         """None stands for the plan's Python."""
-        self._changing_steps += step is None or not _only_reads(step)
+        self._changing_steps += step is None or not only_reads_data(step)
 
     def note_calls_in(self, condition: Any) -> None:
         if isinstance(condition, CallCondition):
@@ -78,7 +78,7 @@ class LateEffects:
         location: SourceLocation | None,
         condition: Any,
         within: float,
-        record_later: Callable[[Verdict], None],
+        record_later: Callable[[Verdict], object],
         *,
         may_wait: bool,
     ) -> Verdict:
@@ -130,7 +130,9 @@ class LateEffects:
             return False
         if isinstance(condition, CallCondition):
             # A write must not take effect again. A command or a function counts as a question.
-            is_repeatable = condition.step.kind in ("exec", "python") or _only_reads(condition.step)
+            is_repeatable = condition.step.kind in ("exec", "python") or only_reads_data(
+                condition.step
+            )
             return is_repeatable and not self._changing_steps
         earlier = {self._value_before(fault, condition) for fault in faults}
         # The fault or a later step may have made it true, as a crash does with "no leader".
@@ -193,7 +195,7 @@ class _Watch(NamedTuple):
         return await sample_condition(condition, context, observations, self.began, quiet)
 
 
-def _only_reads(step: Step) -> bool:
+def only_reads_data(step: Step) -> bool:
     if step.kind == "call":
         return is_read(step.arguments[0], step.arguments[1])
     method = step.arguments[0]

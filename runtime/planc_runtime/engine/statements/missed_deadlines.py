@@ -13,7 +13,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.backends.catalog import traits_of
+from planc_runtime.engine.judge.findings import Finding
 from planc_runtime.engine.monitor.condition_sampler import is_plain
+from planc_runtime.engine.record.entries import Aftermath
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.statements.known_symptoms import KnownSymptoms
 from planc_runtime.engine.strategy import LONGEST_OVERTIME
@@ -22,9 +24,8 @@ from planc_runtime.errors import PlancError
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.variables import keeps_values
-from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.faults import FAULTS
-from planc_vocabulary.result_kinds import LATE, UNWATCHED, ResultKind
+from planc_vocabulary.result_kinds import ResultKind
 
 _MIN_SIMULATED, _MIN_REAL = 20.0, 5.0
 """Seconds. Between these and the longest overtime, the extra time equals the bound."""
@@ -35,14 +36,14 @@ _ROUNDING = 1e-6
 
 @dataclass
 class _Miss:
-    expectation: ExpectationSummary
+    number: int
     condition: Any
     began: float
     within: float
     deadline: float
     is_same_claim: Callable[[], bool]
     watcher: asyncio.Task[None] | None = None
-    outcome: str = ""
+    aftermath: Aftermath | None = None
 
 
 @dataclass
@@ -53,19 +54,19 @@ class MissedDeadlines:
     symptoms: KnownSymptoms
     _misses: list[_Miss] = field(default_factory=list)
 
-    def add(self, expectation: ExpectationSummary, condition: Any, within: float) -> None:
+    def add(self, failure: Finding, condition: Any, within: float) -> None:
         """Keep watching a condition whose bound has just passed."""
         now = self.conditions.context.now()
-        if expectation.kind is not ResultKind.MISSED_DEADLINE:
+        if failure.verdict.kind is not ResultKind.MISSED_DEADLINE:
             return
         if not self.config.strategy.overtime:
-            expectation.data = {**expectation.data, UNWATCHED: True}
+            self.conditions.recorder.docket.append(Aftermath(failure.number, ""))
             return
         if self.conditions.why_in_vain(condition):
             return
-        began = now - within - expectation.data.get(EXTENDED_BY, 0.0)
+        began = now - within - failure.verdict.data.get(EXTENDED_BY, 0.0)
         deadline = now + self._extra_time(within)
-        miss = _Miss(expectation, condition, began, within, deadline, keeps_values(condition))
+        miss = _Miss(failure.number, condition, began, within, deadline, keeps_values(condition))
         self._misses.append(miss)
         if is_plain(condition):
             miss.watcher = asyncio.create_task(self._watch(miss))
@@ -75,18 +76,14 @@ class MissedDeadlines:
             return min(max(within, _MIN_SIMULATED), LONGEST_OVERTIME)
         return min(max(within, _MIN_REAL), self.config.strategy.overtime)
 
-    async def finish(self, summary: ScenarioSummary) -> bool:
-        """Wait for the conditions of a failed scenario. Return whether a result has changed."""
-        if summary.verdict is not ScenarioVerdict.FAILED:
-            return False
-        misses = [e for e in self._misses if any(e.expectation is x for x in summary.expectations)]
+    async def finish(self) -> bool:
+        """Wait for the conditions of a failed scenario. Return whether the record has grown."""
+        docket = self.conditions.recorder.docket
+        misses = [each for each in self._misses if docket.finding(each.number)]
         await asyncio.gather(*(each.watcher or self._watch(each) for each in misses))
-        for miss in (each for each in misses if each.outcome):
-            failed = miss.expectation
-            failed.measured += f"; {miss.outcome}"
-            if failed.story:
-                failed.story.found = [*failed.story.found, miss.outcome]
-        return any(each.outcome for each in misses)
+        for aftermath in filter(None, (each.aftermath for each in misses)):
+            docket.append(aftermath)
+        return any(each.aftermath for each in misses)
 
     def close(self) -> None:
         for miss in self._misses:
@@ -119,12 +116,14 @@ class MissedDeadlines:
             elapsed = now() - miss.began
             if after is not None:
                 self.symptoms.forget(miss.condition)
+            true_after = None
             if after is None:
-                miss.outcome = f"still not true after {elapsed:.1f} s"
-                miss.outcome += f", when {dead}" if dead else ""
+                outcome = f"still not true after {elapsed:.1f} s" + (
+                    f", when {dead}" if dead else ""
+                )
             elif healed := self._healed_since(miss.began + miss.within):
-                miss.outcome = f"it was true after {elapsed:.1f} s, once `{healed}` had been healed"
+                outcome = f"it was true after {elapsed:.1f} s, once `{healed}` had been healed"
             else:
-                miss.expectation.data = {**miss.expectation.data, "true_after": round(elapsed, 3)}
-                miss.expectation.symptom = LATE
-                miss.outcome = f"it was true after {elapsed:.1f} s, so the bound may be too tight"
+                outcome = f"it was true after {elapsed:.1f} s, so the bound may be too tight"
+                true_after = round(elapsed, 3)
+            miss.aftermath = Aftermath(miss.number, outcome, true_after)

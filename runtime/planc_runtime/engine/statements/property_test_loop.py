@@ -17,8 +17,10 @@ from types import TracebackType
 from typing import Any
 
 from planc_runtime.engine.inputs.generator_client import GeneratorClient
+from planc_runtime.engine.judge.findings import Finding
+from planc_runtime.engine.record.entries import OfTrial, Withdrawn
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.statements.open_claims import OpenClaims
 from planc_runtime.errors import CannotRun, FaultsWithheld, Inconclusive, StepFailed
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.backend import World
@@ -49,14 +51,15 @@ class Trials(AsyncIterator["Trial"]):
         self,
         config: ScenarioConfig,
         world: World,
-        recorder: Recorder,
+        claims: OpenClaims,
         location: SourceLocation,
         name: str,
         wanted: Mapping[str, Any],
     ) -> None:
         self._config = config
         self._world = world
-        self._recorder = recorder
+        self._claims = claims
+        self._recorder = claims.recorder
         self.name = name
         self._location = location
         self._wanted = wanted
@@ -83,7 +86,7 @@ class Trials(AsyncIterator["Trial"]):
         if self._failed and self._passed and not self._retry_count:
             return self._retry_passing_value()
         if not self._finished and (found := await self._next()):
-            return Trial(self, self._recorder, found[0])
+            return Trial(self, self._claims, found[0])
         self._finished = True
         if len(self._failed) > 1 and self._retry_count == 1 and self._retry_failure is None:
             return self._retry_passing_value()
@@ -106,7 +109,7 @@ class Trials(AsyncIterator["Trial"]):
 
     def _retry_passing_value(self) -> Trial:
         self._retry_count, self._retrying = self._retry_count + 1, True
-        return Trial(self, self._recorder, self._passed[0])
+        return Trial(self, self._claims, self._passed[0])
 
     def note(self, value: Any, failure: Failure | None, inconclusive: str) -> None:
         """Record the result of a trial."""
@@ -165,9 +168,9 @@ class Trials(AsyncIterator["Trial"]):
         wanted = f"what the block expects, for each of {self._wanted['count']:,} values"
         examples = self._failed[-1].examples if self._failed else []
         verdict = Verdict(result, message, wanted, tuple(evidence), data, examples=examples)
-        self._recorder.record_expectation(self._location, f"for {self.name} in values", verdict)
-        line = self._recorder.summary.expectations[-1]
-        line.text = line.text.removesuffix("{").rstrip()
+        self._recorder.record_expectation(
+            self._location, f"for {self.name} in values", verdict, is_block=True
+        )
 
     def _how_found(self) -> list[str]:
         found = [f"it is the first that fails; {len(self._passed):,} held before it"]
@@ -188,16 +191,18 @@ class Trials(AsyncIterator["Trial"]):
 class Trial:
     """Context manager for one run of the block with one value."""
 
-    def __init__(self, trials: Trials, recorder: Recorder, value: Any) -> None:
-        self._recorder = recorder
+    def __init__(self, trials: Trials, claims: OpenClaims, value: Any) -> None:
+        self._claims = claims
+        self._recorder = claims.recorder
         self._trials = trials
         self._value = value
         self._first = 0
-        """The index of this trial's first entry in the scenario's expectations."""
+        """The number of this trial's first claim."""
 
     async def __aenter__(self) -> Expr:
 
-        self._first = len(self._recorder.summary.expectations)
+        await self._claims.settle()
+        self._first = self._recorder.docket.next_number
         self._recorder.quiet = True
         return NamedValue(self._value, self._trials.name)
 
@@ -208,13 +213,16 @@ class Trial:
         trace: TracebackType | None,
     ) -> bool:
 
-        self._recorder.quiet = False
-        expectations = self._recorder.summary.expectations
-        message = expectations[self._first :]
-        del expectations[self._first :]
-        self._keep_known_bugs(message)
-        failure = self._failure(message, error)
         is_of_trial = error is None or isinstance(error, StepFailed | Inconclusive)
+        try:
+            if is_of_trial:
+                await self._claims.settle()
+        finally:
+            self._recorder.quiet = False
+        findings = self._recorder.docket.findings_from(self._first)
+        message = [each.shown for each in findings]
+        self._withdraw(findings)
+        failure = self._failure(message, error)
         if isinstance(error, FaultsWithheld) or not is_of_trial:
             if failure is not None:
                 self._trials.note(self._value, failure, "")
@@ -228,17 +236,18 @@ class Trial:
         self._trials.note(self._value, failure, inconclusive)
         return True
 
-    def _keep_known_bugs(self, results: list[ExpectationSummary]) -> None:
-        """Store one of each result of a marked check, because the loop's own result omits them."""
-        stored = self._recorder.summary.expectations
-        for each in results:
-            if each.known_bug and each.result in (Result.PASSED, Result.XFAILED):
-                key = each.line, each.known_bug, each.result
-                if all((e.line, e.known_bug, e.result) != key for e in stored):
-                    each.measured = (
-                        f"with {self._trials.name} = {show(self._value)} {each.measured}"
-                    )
-                    stored.append(each)
+    def _withdraw(self, findings: list[Finding]) -> None:
+        """Keep one of each result of a marked check, because the loop's own result omits them."""
+        docket, kept = self._recorder.docket, list[int]()
+        for each in findings:
+            if each.heading.known_bug and each.result in (Result.PASSED, Result.XFAILED):
+                alike = (e for e in docket.findings if e.heading == each.heading)
+                if next(e for e in alike if e.result is each.result) is each:
+                    kept.append(each.number)
+        if withdrawn := tuple(each.number for each in findings if each.number not in kept):
+            docket.append(Withdrawn(withdrawn))
+        if kept:
+            docket.append(OfTrial(tuple(kept), f"with {self._trials.name} = {show(self._value)} "))
 
     def _failure(
         self, message: list[ExpectationSummary], error: BaseException | None

@@ -233,6 +233,7 @@ class BlockRunner:
         """Collect the statements of a block, then execute them."""
         collected = Block(self.context)
         yield collected
+        await self.flow.steps.claims.settle()
         targets = [each.nodes for each in loads if isinstance(each, Workload)]
         await self.context.prepare(seconds, rate, targets)
         # `--stretch` lengthens the block, but it scales neither `at` times nor `until` deadlines.
@@ -384,7 +385,7 @@ class BlockRunner:
             self.phases.load_since, self.phases.is_in_block = None, False
             self.flow.timeline = None
             self.faults.listeners.remove(early_checks.note_fault)
-            early_checks.revise_passes()
+            early_checks.record_early_ones(self.context.now())
             self.phases.blocks.append(record)
             self.recorder.show_phase(Phase.STEP)
             self.oplog.history.merge(self.oplog.unmerged)

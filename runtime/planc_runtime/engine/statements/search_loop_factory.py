@@ -2,27 +2,28 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.inputs.generator_client import generator_request
-from planc_runtime.engine.judge.run_doubts import InconclusiveReasons
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.statements.backlog_drain import BacklogDrain
+from planc_runtime.engine.statements.open_claims import OpenClaims
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.interfaces.backend import World
 from planc_runtime.plan import declaration_builders
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.value_range_checks import check_limit
-from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary import limits
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.statements.backlog_drain import BacklogDrain
 
 
 @dataclass(eq=False, repr=False)
@@ -33,9 +34,9 @@ class Searches:
     recorder: Recorder
     phases: RunPhases
     user_code: UserCode
-    inconclusive: InconclusiveReasons
-    backlog: BacklogDrain
-    thresholds: list[ExpectationSummary]
+    claims: OpenClaims
+    backlog: Callable[[], BacklogDrain]
+    thresholds: set[int]
 
     def find_largest(
         self, location: SourceLocation, name: str, values: Any, unit: str
@@ -46,8 +47,8 @@ class Searches:
             self.context,
             self.recorder,
             self.phases,
-            self.inconclusive,
-            self.backlog,
+            self.claims,
+            self.backlog(),
             location,
             name,
             values,
@@ -76,4 +77,4 @@ class Searches:
             self.context,
             self.user_code,
         )
-        return Trials(self.config, self.world, self.recorder, location, name, wanted)
+        return Trials(self.config, self.world, self.claims, location, name, wanted)

@@ -5,11 +5,11 @@ from __future__ import annotations
 import asyncio
 import itertools
 import math
-from collections.abc import Awaitable, Callable, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.engine.calls.executor import CallExecutor
@@ -17,28 +17,32 @@ from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
 from planc_runtime.engine.clients.not_found_tracker import is_not_found
 from planc_runtime.engine.control_hooks import ControlHooks
-from planc_runtime.engine.judge.measured_runs import note_judgement
+from planc_runtime.engine.judge.findings import Finding
 from planc_runtime.engine.loads.operation_proof import OperationProof
 from planc_runtime.engine.nodes.template_rendering import number, render_template
+from planc_runtime.engine.record.claims import Claim, Limit, NoRegression, Seen, Tolerated, leaves
+from planc_runtime.engine.record.facts import Judgement
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_notes import UNMEASURED, RecoveryBound
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.statements.claim_builder import ExpectationEvaluator, needs_checker
+from planc_runtime.engine.statements.claim_builder import ClaimBuilder, needs_checker
 from planc_runtime.engine.statements.expectation_kinds import (
     before_faults,
-    claim_of,
     compares_data,
     concern_of,
     has_measure,
+    has_property,
     is_invariant,
     limits_errors,
+    measures_in,
     recovery_limit,
+    strength_of,
 )
 from planc_runtime.engine.statements.late_effects import LateEffects
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
-from planc_runtime.engine.statements.open_properties import OpenProperties
+from planc_runtime.engine.statements.open_claims import OpenClaims
 from planc_runtime.engine.statements.starting_nodes import StartingNodes
 from planc_runtime.engine.summary.load_errors import has_only_race_errors
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
@@ -57,7 +61,6 @@ from planc_runtime.plan.expr import CallResult, Expr, NamedValue, describe, valu
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.value_range_checks import check_limit
-from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary import limits
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
@@ -65,6 +68,13 @@ from planc_vocabulary.scenario_runs import Run
 if TYPE_CHECKING:
     from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
     from planc_runtime.engine.watches.leak_checks import LeakChecks
+
+
+class _Expectation(NamedTuple):
+    location: SourceLocation | None
+    expectation: Any
+    window: Window | None
+    in_block: bool
 
 
 class StepRunner:
@@ -79,16 +89,16 @@ class StepRunner:
         fanout: Fanout,
         executor: CallExecutor,
         conditions: Conditions,
-        evaluator: ExpectationEvaluator,
+        builder: ClaimBuilder,
         missed_deadlines: MissedDeadlines,
         new_leak_checks: Callable[[], LeakChecks],
         late_effects: LateEffects,
         proof: OperationProof,
         diagnosis: Callable[[], SetUpDiagnosis],
-        properties: OpenProperties,
+        claims: OpenClaims,
         starting: StartingNodes,
     ) -> None:
-        self.properties = properties
+        self.claims = claims
         self.starting = starting
         self._diagnosis = diagnosis
         self._proof = proof
@@ -105,11 +115,11 @@ class StepRunner:
         self._fanout = fanout
         self._executor = executor
         self._conditions = conditions
-        self._evaluator = evaluator
+        self._builder = builder
         self._missed_deadlines = missed_deadlines
         self._symptoms = missed_deadlines.symptoms
-        self.thresholds: list[ExpectationSummary] = []
-        """The expectations that `find largest` may exceed without failing the scenario."""
+        self.thresholds: set[int] = set()
+        """The claims that `find largest` may exceed without failing the scenario."""
 
     async def take(self, step: Step, *, in_block: bool) -> None:
         """Execute a step that is an action. `in_block` says that waiting would delay others."""
@@ -156,7 +166,8 @@ class StepRunner:
 
     async def end_body(self) -> None:
         """Complete what must precede the healing at the end of the scenario."""
-        self.properties.close_if_overtaken()
+        await self.claims.settle()
+        self.claims.close_if_overtaken()
         await self.late_effects.finish()
         for monitor in self._conditions.watching:
             monitor.keep_absences()
@@ -170,6 +181,7 @@ class StepRunner:
             self._leak_checks.abandon()
 
     async def wait(self, seconds: Any) -> None:
+        await self.claims.settle()
         rng = self._context.rng("wait", next(self._waits))
         await self._context.prepare(seconds)
         length = number(drawn(value_of(seconds, self._context.scope()), rng))
@@ -182,7 +194,8 @@ class StepRunner:
         self._recorder.emit("mark", name=mark_name)
 
     async def python(self, reference: str, args: Sequence[Any]) -> Any:
-        self.properties.close()
+        await self.claims.settle()
+        self.claims.close()
         self.late_effects.note_step(None)
         step = Step("python", (reference, *args))
         await self.starting.wait_for(step)
@@ -197,7 +210,10 @@ class StepRunner:
 
     async def request(self, step: Step, *, must: bool) -> Expr:
         """Execute a `call`, `http` or `exec` step on every node that it names."""
-        self.properties.close()
+        async with self.claims.requesting(step):
+            return await self._request(step, must=must)
+
+    async def _request(self, step: Step, *, must: bool) -> Expr:
         self.late_effects.note_step(step)
         await self.starting.wait_for(step)
         await self._context.refresh(step)
@@ -253,9 +269,12 @@ class StepRunner:
         await self._context.prepare(within)
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         self._context.allow_time(seconds)
-        self.properties.close_for(condition)
+        await self.claims.settle()
         self.late_effects.note_calls_in(condition)
-        async with self._symptoms.limiting(None, condition, seconds):
+        async with (
+            self.claims.requesting(condition),
+            self._symptoms.limiting(None, condition, seconds),
+        ):
             with self._context.executing(describe(condition)), self._advising(condition):
                 on_miss = None
                 if self._conditions.topology.world.real_time:
@@ -285,43 +304,43 @@ class StepRunner:
         self._context.allow_time(seconds)
         statement_text = f"eventually within {seconds:g}s {describe(condition)}"
         part = self._recorder.part
-        self.properties.close_for(condition)
 
-        def record(verdict: Verdict) -> None:
+        def record(verdict: Verdict) -> Finding:
             # A check that follows many incidents has one line for all of them.
             if verdict.result is Result.FAILED and (incident := self._faults.last_incident()):
                 verdict = replace(verdict, measured=f"after {incident}: {verdict.measured}")
             with self._recorder.in_part(part):
-                self._recorder.record_expectation(
+                return self._recorder.record_expectation(
                     location, statement_text, verdict, Concern.LIVENESS
                 )
 
         may_wait = not in_block and self._recorder.config.strategy.awaits_late_effects
-        with self._context.executing(location), self._controls.check(location, condition):
-            async with self._symptoms.limiting(location, condition, seconds):
-                check = self.late_effects.eventually(
-                    location, condition, seconds, record, may_wait=may_wait
-                )
-                verdict = await self._checked(location, check)
-            record(verdict)
-        self._symptoms.note(condition, seconds, self._recorder.summary.expectations[-1])
+        async with self.claims.requesting(condition):
+            with self._context.executing(location), self._controls.check(location, condition):
+                async with self._symptoms.limiting(location, condition, seconds):
+                    check = self.late_effects.eventually(
+                        location, condition, seconds, record, may_wait=may_wait
+                    )
+                    verdict = await self._checked(location, check)
+                finding = record(verdict)
+        self._symptoms.note(condition, seconds, finding)
         if verdict.result is Result.FAILED:
-            self._missed_deadlines.add(self._recorder.summary.expectations[-1], condition, seconds)
+            self._missed_deadlines.add(finding, condition, seconds)
 
     async def stays(self, location: SourceLocation | None, condition: Any, seconds: Any) -> None:
         await self.starting.wait_for(condition)
         await self._context.prepare(seconds)
         length = check_limit(limits.DURATION, number(seconds, self._context.scope()))
         self._context.allow_time(length)
-        self.properties.close_for(condition)
-        record = partial(
-            self._recorder.record_expectation,
-            location,
-            f"stays for {length:g}s {describe(condition)}",
-        )
-        with self._context.executing(location), self._controls.check(location, condition):
-            check = self._conditions.stays(condition, length, cut=record)
-            record(await self._checked(location, check))
+
+        def record(verdict: Verdict) -> None:
+            text = f"stays for {length:g}s {describe(condition)}"
+            self._recorder.record_expectation(location, text, verdict)
+
+        async with self.claims.requesting(condition):
+            with self._context.executing(location), self._controls.check(location, condition):
+                check = self._conditions.stays(condition, length, cut=record)
+                record(await self._checked(location, check))
 
     async def expect(
         self,
@@ -330,67 +349,103 @@ class StepRunner:
         window: Window | None,
         *,
         in_block: bool = False,
+        may_postpone: bool = False,
     ) -> None:
-        self.properties.close_if_overtaken()
-        await self._expect(location, expectation, window, in_block=in_block)
-        await self.properties.after_expectation()
-
-    async def _expect(
-        self,
-        location: SourceLocation | None,
-        expectation: Any,
-        window: Window | None,
-        *,
-        in_block: bool,
-    ) -> None:
+        """State a claim. With `may_postpone`, the caller settles the claims before it acts."""
+        await self.claims.settle_before_check(expectation)
+        self.claims.close_if_overtaken()
         self.late_effects.note_calls_in(expectation)
-        note_judgement(expectation, self._phases)
+        self._note_judgement(expectation)
         if isinstance(expectation, LevelsOff):
             self._leak_checks = self._leak_checks or self._new_leak_checks()
             # Waiting would shift the timeline of a block.
             await self._leak_checks.sample(location, expectation, may_wait=not in_block)
-            return
-        if self._recorder.summary.run is Run.STRESS and has_measure(expectation):
-            self._recorder.notes.is_partial = True
-            self._recorder.doubt_part(UNMEASURED)
-            await self._check_race_errors(location, expectation, window)
-            if self._recorder.may_defer:
-                self._note_recovery_bound(location, expectation, window)
-            return
-        self._recorder.record_claim(location, claim_of(expectation))
-        if self._controls.can_skip(expectation):
-            return
+        elif self._recorder.summary.run is Run.STRESS and has_measure(expectation):
+            await self._leave_to_declared_run(location, expectation, window)
+        else:
+            self._recorder.record_strength(location, strength_of(expectation))
+            if not self._controls.can_skip(expectation):
+                line = _Expectation(location, expectation, window, in_block)
+                await self._state(line, may_postpone=may_postpone)
+        await self.claims.after_expectation()
+
+    async def verdict_on(self, expectation: Any, window: Window | None = None) -> Verdict:
+        """Judge an expectation at once, without giving the scenario a result."""
+        return await self.claims.verdict_on(await self._builder.claim_of(expectation, window))
+
+    def _note_judgement(self, expectation: Any) -> None:
+        """Record that the measures of an expectation judge the runs that have ended."""
+        if self._phases.blocks and not self._phases.is_in_block:
+            for each in measures_in(expectation):
+                workload, of_nodes = each.on.name if each.on else None, each.target is not None
+                self._recorder.docket.append(Judgement(self._phases.now(), workload, of_nodes))
+
+    async def _leave_to_declared_run(
+        self, location: SourceLocation | None, expectation: Any, window: Window | None
+    ) -> None:
+        self._recorder.notes.is_partial = True
+        self._recorder.doubt_part(UNMEASURED)
+        await self._check_race_errors(location, expectation, window)
+        if self._recorder.may_defer:
+            self._note_recovery_bound(location, expectation, window)
+
+    async def _state(self, line: _Expectation, *, may_postpone: bool) -> None:
+        location, expectation, window, _ = line
+        bound = await self._prepare(location, expectation)
+        earlier = {name: len(each.history) for name, each in self._oplog.call_histories.items()}
+        text = f"expect {describe(expectation)}" + ("" if window is None else f" {window}")
+        with self._context.executing(location), ExitStack() as attributed:
+            # A control learns what a check requires when that check has its result.
+            if not (is_of_history := has_property(expectation)):
+                attributed.enter_context(self._controls.check(location, expectation, window))
+            try:
+                claim = await self._builder.claim_of(expectation, window)
+            except UserCodeFailed as error:
+                claim = Seen(self._failed_assertion(location, error))
+            stated = self._recorder.state(location, text, claim, concern_of(expectation))
+            if self._is_threshold(expectation, earlier):
+                self.thresholds.add(stated)
+            if not is_of_history:
+                finding = await self.claims.examine(stated, location, claim)
+
+        async def examine() -> None:
+            with self._controls.check(location, expectation, window):
+                await self.claims.examine(stated, location, claim)
+
+        self._note_limited(claim)
+        if not is_of_history:
+            self._symptoms.note(expectation, bound, finding)
+            await self._follow_up(line, finding)
+        elif may_postpone and self.claims.may_postpone():
+            self.claims.postpone(examine)
+        else:
+            await examine()
+
+    async def _prepare(self, location: SourceLocation | None, expectation: Any) -> float:
+        """Wait for what an expectation needs, and return the seconds for which it may watch."""
         if isinstance(expectation, HistoryIs | AcknowledgedWrites):
             await self._proof.require()
         if needs_checker(expectation):  # A plain condition polls by itself.
             await self._context.refresh(expectation)
         else:
             await self.starting.wait_for(expectation)
-        await self._evaluator.log_checks.wait_for_output(expectation)
-        statement_text = f"expect {describe(expectation)}"
-        statement_text = statement_text if window is None else f"{statement_text} {window}"
-        earlier = {name: len(each.history) for name, each in self._oplog.call_histories.items()}
+        await self._builder.log_checks.wait_for_output(expectation)
         is_awaited = isinstance(expectation, Appears | Agrees)
         bound = number(expectation.within, self._context.scope()) if is_awaited else 0.0
         self._context.allow_time(bound)
         if ending := self._symptoms.ending(location, expectation, bound):
-            present = await self._evaluator.cross_service_checks().check_now(expectation)
+            present = await self._builder.cross_service_checks().check_now(expectation)
             if present.result is Result.FAILED:
                 raise ending
-        with self._context.executing(location), self._controls.check(location, expectation, window):
-            check = self._evaluator.evaluate_expectation(expectation, window)
-            verdict = await self._checked(location, check)
-            self._recorder.record_expectation(
-                location, statement_text, verdict, concern_of(expectation)
-            )
-        self._symptoms.note(expectation, bound, self._recorder.summary.expectations[-1])
-        if isinstance(expectation, HistoryIs | AcknowledgedWrites):
-            self.properties.add(location, expectation, window, verdict.result)
+        return bound
+
+    async def _follow_up(self, line: _Expectation, finding: Finding) -> None:
+        (location, expectation, window, in_block), verdict = line, finding.verdict
         if isinstance(expectation, NoLogLine) and verdict.result is Result.PASSED and not in_block:
-            repeat = self._evaluator.log_checks.repetition(expectation, window)
-            self.properties.add_log_check(location, repeat)
+            repeat = self._builder.log_checks.repetition(expectation, window)
+            self.claims.add_log_check(finding.number, location, repeat)
         if isinstance(expectation, CallCondition):
-            self.properties.close_log_checks()
+            self.claims.close_log_checks()
             await self._show_invariants()
         if verdict.result is Result.INCONCLUSIVE and "bounds" in verdict.data:
             self._note_recovery_bound(location, expectation, window)
@@ -398,15 +453,25 @@ class StepRunner:
         if verdict.result is Result.PASSED and is_quiet:
             # Later, the order of a node's exceptions no longer tells whose they are.
             self._oplog.server_errors.accept_latest()
+
+    def _note_limited(self, claim: Claim) -> None:
+        """Remember the errors that a limit counts, on which the checks of flows may rely."""
+        for each in leaves(claim):
+            if isinstance(each, Limit | Tolerated | NoRegression):
+                from planc_runtime.engine.judge.measures import counted_errors
+
+                self._phases.limited |= counted_errors(each.measure, self.claims.clerk.current())
+
+    def _is_threshold(self, expectation: Any, earlier: Mapping[str, int]) -> bool:
+        """`earlier` has the number of calls to each cluster before the expectation."""
         if self._phases.since == -math.inf or is_invariant(expectation):
-            return
+            return False
         calls = [
             operation
             for name, each in self._oplog.call_histories.items()
             for operation in each.history.operations[earlier.get(name, 0) :]
         ]
-        if not compares_data(expectation, calls):
-            self.thresholds.append(self._recorder.summary.expectations[-1])
+        return not compares_data(expectation, calls)
 
     def _note_recovery_bound(
         self, location: SourceLocation | None, expectation: Any, window: Window | None
@@ -427,14 +492,17 @@ class StepRunner:
             self._recorder.notes.recovery_bounds.append(bound)
 
     async def _checked(self, location: SourceLocation | None, check: Awaitable[Verdict]) -> Verdict:
-        """A failed `assert` in a check's Python ends the scenario, unless it is a known bug."""
         try:
             return await check
         except UserCodeFailed as error:
-            error.is_check = not error.exception
-            if error.is_check and self._recorder.known_bug_at(location):
-                return Verdict(Result.FAILED, error.message)
-            raise
+            return self._failed_assertion(location, error)
+
+    def _failed_assertion(self, location: SourceLocation | None, error: UserCodeFailed) -> Verdict:
+        """A failed `assert` in a check's Python ends the scenario, unless it is a known bug."""
+        error.is_check = not error.exception
+        if error.is_check and self._recorder.known_bug_at(location):
+            return Verdict(Result.FAILED, error.message)
+        raise error
 
     async def _check_race_errors(
         self, location: SourceLocation | None, expectation: Any, window: Window | None
@@ -444,11 +512,10 @@ class StepRunner:
             return
         if not has_only_race_errors(self._oplog, self._phases, self._faults):
             return
-        evaluate = self._evaluator.evaluate_expectation
-        verdict = await evaluate(expectation, window)
+        verdict = await self.verdict_on(expectation, window)
         if verdict.result is Result.FAILED and self._faults.all:
             # A system that recovers may turn bursts away, so the earlier errors must suffice.
-            verdict = await evaluate(before_faults(expectation), None)
+            verdict = await self.verdict_on(before_faults(expectation))
         if verdict.result is Result.FAILED:
             cause = "the errors began when requests overlapped, and the service turned none away"
             evidence = [cause, *verdict.evidence]

@@ -6,9 +6,13 @@ import os
 import re
 import traceback
 
+from planc_runtime.engine.judge.docket import Docket
+from planc_runtime.engine.record.claims import Heading
+from planc_runtime.engine.record.entries import Doubted, Stopped
 from planc_runtime.engine.scenario_config import locate_scenario
 from planc_runtime.engine.state.run_notes import EndingError, RunNotes
-from planc_runtime.engine.summary.verdict_text import first_of, refusal
+from planc_runtime.engine.summary.builder import summarize
+from planc_runtime.engine.summary.verdict_text import refusal
 from planc_runtime.engine.temporal_condition_evaluator import WaitTimedOut
 from planc_runtime.errors import (
     Aborted,
@@ -27,7 +31,7 @@ from planc_runtime.errors import (
     UnusableSuite,
     UserCodeFailed,
 )
-from planc_runtime.history.verdict import Concern, Result
+from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.exchange import NeverWorked, QuotingError, examples_in
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -35,7 +39,6 @@ from planc_runtime.plan.scope import Missing, WrongItems, WrongType
 from planc_runtime.plan.sourcemap import PlanLine, end_of_loop, locate, module_map, statements_after
 from planc_runtime.results.summary import (
     WITHIN_BUDGET,
-    ExpectationSummary,
     Reason,
     ScenarioSummary,
     ScenarioVerdict,
@@ -81,12 +84,14 @@ def record_error(
 
     It also overrides a pass, because a run whose results could not be written has not passed.
     """
+    docket = notes.docket
     if isinstance(error, RunawayInterrupt):
-        summary.reasons.append(Reason(kind=ResultKind.RUNAWAY, text=str(error)))
+        docket.append(Doubted(Reason(kind=ResultKind.RUNAWAY, text=str(error))))
     if isinstance(error, OldOutputUsed):
-        summary.reasons.append(Reason(kind=ResultKind.OLD_OUTPUT, text=error.message))
+        docket.append(Doubted(Reason(kind=ResultKind.OLD_OUTPUT, text=error.message)))
     has_passed = summary.verdict is ScenarioVerdict.PASSED
     if notes.ending not in (Ending.UNDECIDED, Ending.INTERRUPTED) and not has_passed:
+        summarize(summary, docket, notes.accounts)
         return
     location = _body_location(error, declaration)
     is_timeout = isinstance(error, PlancError) and error.is_timeout
@@ -96,8 +101,9 @@ def record_error(
         # An interrupt that comes after the checks has not cut the run short.
         summary.because = because
     else:
-        notes.ending = ending
-        set_verdict(summary, ending, because, has_all_results=False)
+        docket.append(Stopped(ending, because))
+        summary.context = []
+        summarize(summary, docket, notes.accounts)
     if location is not None:
         if isinstance(error, PlancError) and error.follows_a_round:
             location = end_of_loop(location)
@@ -116,12 +122,14 @@ def record_failed_clean_up(summary: ScenarioSummary) -> None:
         set_verdict(summary, Ending.ERROR, "\n".join(filter(None, (*failures, summary.because))))
 
 
-def record_skip(summary: ScenarioSummary, cause: NotSupported, because: str) -> None:
+def record_skip(
+    summary: ScenarioSummary, docket: Docket, cause: NotSupported, because: str
+) -> None:
     """Record whether the plan or a missing capability keeps a scenario from running."""
     summary.skip = "declared" if isinstance(cause, Excluded) else "unavailable"
     if cause.fault:
         kind = ResultKind.FAULT_UNSUPPORTED
-        summary.reasons.append(Reason(kind=kind, text=because, fault=cause.fault))
+        docket.append(Doubted(Reason(kind=kind, text=because, fault=cause.fault)))
 
 
 def _record(
@@ -140,12 +148,13 @@ def _record(
     match error:
         case NotSupported():
             because = refusal(error) if isinstance(error, NotInstalled) else error.message
-            record_skip(summary, error, because)
+            record_skip(summary, notes.docket, error, because)
             return Ending.SKIPPED if isinstance(error, Excluded) else Ending.UNSUPPORTED, because
         case OverBudget():
-            violation = _over_budget(error, declaration)
-            summary.expectations.insert(0, violation)
-            return Ending.FAILED_STEP, first_of([violation])
+            line = locate_scenario(declaration)
+            heading = Heading(str(line), WITHIN_BUDGET, Concern.LIVENESS, leads=True)
+            notes.docket.observe(heading, violation := _over_budget(error))
+            return Ending.FAILED_STEP, f"{line}: {WITHIN_BUDGET}: {violation.measured}"
         case WrongItems():
             line = where or locate_scenario(declaration)
             return Ending.ERROR, f"{line}: {error.as_error_of_plan}\n{error.help}"
@@ -154,8 +163,8 @@ def _record(
             return Ending.ERROR, f"{line}: the plan's Python has a mistake: {error.message}"
         case Inconclusive() | StepFailed() | Missing():
             line = where or locate_scenario(declaration)
-            step = _ended_step(error, line)
-            step.part = next((e.title for e in summary.parts if e.line and not e.has_ended), None)
+            step = _ended_step(error)
+            part = next((e.title for e in summary.parts if e.line and not e.has_ended), None)
             if _is_check(error, summary, line, is_direct=is_direct):
                 step.data[IS_CHECK] = True
             if isinstance(error, QuotingError) and error.role_readings:
@@ -163,12 +172,14 @@ def _record(
             if isinstance(error, OutOfTime) and error.is_in_python:
                 # The scenario has completed a whole step since any earlier fault ended.
                 step.data[FAULTS_SINCE] = notes.step_starts[0]
-            summary.expectations.append(step)
+            concern = Concern.LIVENESS if isinstance(error, WaitTimedOut) else Concern.STEP
+            notes.docket.observe(Heading(str(line), line.text, concern, part=part), step)
             ending = Ending.FAILED_STEP if step.result is Result.FAILED else Ending.INCOMPLETE
             return ending, f"{line}: {error.message}"
         case PlancError():
             if isinstance(error, BuildFailed):
-                summary.reasons.append(Reason(kind=ResultKind.BUILD_FAILED, text=error.message))
+                reason = Reason(kind=ResultKind.BUILD_FAILED, text=error.message)
+                notes.docket.append(Doubted(reason))
             message = error.message if where is None else f"{where}: {error.message}"
             return Ending.ERROR, "\n".join(part for part in (message, error.help) if part)
         case Exception():
@@ -176,6 +187,7 @@ def _record(
             return Ending.ERROR, f"planc itself failed: {message}"
         case _:
             cause = KeyboardInterrupt if isinstance(error, RunawayInterrupt) else type(error)
+            summarize(summary, notes.docket, notes.accounts)
             count = summary.failure_count
             found = f" after it had found {plural(count, 'failure')}" if count else ""
             return Ending.INTERRUPTED, f"the run was interrupted ({cause.__name__}){found}"
@@ -194,16 +206,13 @@ def _is_check(
     return error.is_check or is_last
 
 
-def _ended_step(error: PlancError, line: PlanLine) -> ExpectationSummary:
-    """Return the step that ended the scenario as a result, with its line and its error."""
+def _ended_step(error: PlancError) -> Verdict:
+    """Return the verdict on the step that ended the scenario."""
     unproven = isinstance(error, Inconclusive | WrongType)
     kind = next((k for type_, k in _KINDS.items() if isinstance(error, type_)), ResultKind.STEP)
     raised = error if isinstance(error, UserCodeFailed) else None
-    return ExpectationSummary(
-        line=str(line),
-        text=line.text,
+    return Verdict(
         result=Result.INCONCLUSIVE if unproven else Result.FAILED,
-        concern=Concern.LIVENESS if isinstance(error, WaitTimedOut) else Concern.STEP,
         kind=kind,
         symptom=raised.exception if raised else "",
         data={"function": raised.reference} if raised else {},
@@ -213,13 +222,10 @@ def _ended_step(error: PlancError, line: PlanLine) -> ExpectationSummary:
     )
 
 
-def _over_budget(error: OverBudget, declaration: ScenarioDeclaration) -> ExpectationSummary:
+def _over_budget(error: OverBudget) -> Verdict:
     """Return a livelock or a message storm as the violation of an implicit expectation."""
-    return ExpectationSummary(
-        line=str(locate_scenario(declaration)),
-        text=WITHIN_BUDGET,
+    return Verdict(
         result=Result.FAILED,
-        concern=Concern.LIVENESS,
         kind=ResultKind.RUNAWAY,
         measured=_short_paths(error.message),
         wanted=f"no livelock, message storm or unbounded allocation; {error.help}",

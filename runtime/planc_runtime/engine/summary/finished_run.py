@@ -6,8 +6,9 @@ from dataclasses import dataclass, replace
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.judge.exposure import OVERLAPS, UNASKED_SIDE
+from planc_runtime.engine.record.claims import Strength
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.state.run_notes import UNRECOVERED, Claim, RunNotes
+from planc_runtime.engine.state.run_notes import UNRECOVERED, RunNotes
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import (
     ExpectationSummary,
@@ -75,7 +76,7 @@ class FinishedRun:
             return self.notes.is_running_system
         if self.lacks_evidence(found):
             return False
-        is_condition = self.notes.claims.get(found.line, Claim.CONDITION) is Claim.CONDITION
+        is_condition = self.notes.claims.get(found.line, Strength.CONDITION) is Strength.CONDITION
         relies_on_service = is_condition and found.kind in _OF_CONDITIONS
         # A condition may rely on the plan's own load, as on the time that one client needs.
         is_other_load = overloaded or self.notes.has_added_clients
@@ -83,7 +84,7 @@ class FinishedRun:
 
     def lacks_evidence(self, found: ExpectationSummary) -> bool:
         """Return whether an expectation missed only something that the other run may show."""
-        if self.notes.claims.get(found.line) is Claim.WITNESS:
+        if self.notes.claims.get(found.line) is Strength.WITNESS:
             return found.result is not Result.PASSED
         needs_stress = found.data.get(OVERLAPS) == 0 or UNASKED_SIDE in found.data
         return found.kind is ResultKind.VACUOUS and not needs_stress

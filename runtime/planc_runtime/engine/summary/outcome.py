@@ -2,49 +2,51 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from math import inf
 
 from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Log
 from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.clients.not_found_tracker import AbsentKeys
 from planc_runtime.engine.clients.second_logins import SecondLogins
 from planc_runtime.engine.explain.http_warnings import status_remarks
-from planc_runtime.engine.judge.run_doubts import InconclusiveReasons, lag_p99
+from planc_runtime.engine.judge.idle_faults import ineffective_faults
+from planc_runtime.engine.judge.rejected_load import rejected_workloads
 from planc_runtime.engine.loads.operation_proof import OperationProof
 from planc_runtime.engine.monitor.merged_log import LINE_TIMES, POLLED_TIMES
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.nodes.start_report import describe_early_exit
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
+from planc_runtime.engine.record.claims import Strength
+from planc_runtime.engine.record.entries import Closed, ObservedExit, Stopped
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.clerk import Clerk, lag_p99
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.summary.builder import summarize
 from planc_runtime.engine.summary.early_endings import record_skip
 from planc_runtime.engine.summary.load_errors import (
     count_errors,
     count_turned_away,
     failed_commands,
 )
-from planc_runtime.engine.summary.verdict_text import explain_results, refusal
-from planc_runtime.engine.watches.replaced_pods import untested_replacements
+from planc_runtime.engine.summary.verdict_text import refusal
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
-from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.backend import (
     HasRemarks,
     HasWeakerModes,
     ReportsBreakage,
     ReportsUnsupported,
 )
-from planc_runtime.interfaces.external_nodes import HasOtherLogs
+from planc_runtime.interfaces.external_nodes import HasOtherLogs, PodNode
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.results.failure_text import LISTED, by_statement, failure_text, failures_of
 from planc_runtime.results.part_verdicts import judge_parts
-from planc_runtime.results.story import WITHOUT_SERVICE
 from planc_runtime.results.summary import (
-    NO_UNEXPECTED_EXIT,
     ExpectationSummary,
     NodeSummary,
     OmissionSummary,
@@ -53,8 +55,9 @@ from planc_runtime.results.summary import (
     StatementSummary,
     WorkloadSummary,
 )
-from planc_runtime.results.verdict_rule import JUDGED, Ending, set_verdict, verdict_of
+from planc_runtime.results.verdict_rule import JUDGED, Ending
 from planc_runtime.workloads import LoadStats
+from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.result_kinds import NODE, ResultKind
 
 _EXPLAINED = 3
@@ -75,91 +78,80 @@ class ScenarioOutcome:
     faults: ActiveFaults
     exits: UnexpectedExits
     observer: Observer
-    inconclusive: InconclusiveReasons
+    clerk: Clerk
+    absent_keys: AbsentKeys
     second_logins: SecondLogins
     clients: ClientFactory
     proof: OperationProof
 
     def conclude(self, unreached: Sequence[Reason] = ()) -> None:
-        """Complete the results and the reasons, and store the verdict with its explanation."""
-        summary, notes = self.recorder.summary, self.recorder.notes
-        if notes.ending is not Ending.INTERRUPTED and (void := self._ending_of_backend()):
-            notes.ending, because = void
-            set_verdict(summary, notes.ending, because)
-            return
+        """Close the record, and give the summary its verdict with the explanation."""
+        summary, docket = self.recorder.summary, self.recorder.docket
+        if docket.ending is not Ending.INTERRUPTED and (void := self._ending_of_backend()):
+            docket.append(void)
+            summary.context = []
+            return self.summarize()
         self.observer.check_exits()
-        ending: Ending = Ending.COMPLETED if notes.ending is Ending.UNDECIDED else notes.ending
-        verdict = verdict_of([each.result for each in summary.expectations], (), ending)
-        if verdict not in JUDGED:
-            return
-        if ending is Ending.UNSUPPORTED:
-            if verdict is not ScenarioVerdict.FAILED:
-                return
-            # A later step that this backend cannot execute does not undo a failure.
-            summary.remarks.append(f"the rest was skipped: {summary.because}")
+        if not docket.can_conclude:
+            return self.summarize()
+        if docket.ending is Ending.UNSUPPORTED:
+            summary.remarks.append(f"the rest was skipped: {docket.because}")
             summary.skip = None
-        ending = self._doubt_failures_without_fault(ending)
-        self._fail_unexpected_exits()
-        summary.reasons += self._reasons(unreached)
+        if any(each.sides for each in self.faults.all if each.kind not in HEALED_BY_START):
+            from planc_runtime.engine.evidence.lost_answers import discount_unsent_requests
+
+            discount_unsent_requests(self.faults, self.oplog, self.phases)
+        self.clerk.current()
+        docket.append(self._closing(unreached))
+        self.summarize()
         judge_parts(summary)
-        failed = [e for e in summary.expectations if e.result is Result.FAILED]
-        step_failed = ending is Ending.FAILED_STEP
-        # The step that ended the run explains the verdict, unless a worse result has decided it.
-        is_explained = step_failed or (ending is Ending.INCOMPLETE and not failed)
-        because = summary.because if is_explained else explain_results(summary)
-        notes.ending = ending
-        set_verdict(summary, ending, because)
-        self._explain()
+        return self._explain()
 
-    def _doubt_failures_without_fault(self, ending: Ending) -> Ending:
-        """Make the lines inconclusive that a skipped fault may have failed. Return the ending."""
-        summary, missed = self.recorder.summary, list(self.inconclusive.missed_faults())
-        # With `allow idle-faults`, no line can be about the effect of a fault.
-        if not missed or self.config.declaration.idle_faults:
-            return ending
-        from planc_runtime.engine.judge.unapplied_faults import doubt_later_failures
+    def summarize(self) -> None:
+        summarize(self.recorder.summary, self.recorder.docket, self.recorder.notes.accounts)
 
-        doubted = doubt_later_failures(summary, missed, self.recorder.notes)
-        # Only the step that has ended the run has no time.
-        steps = [each for each in doubted if each.at is None]
-        if ending is not Ending.FAILED_STEP or not steps:
-            return ending
-        summary.because = f"{steps[0].line}: {steps[0].measured}"
-        return Ending.INCOMPLETE
-
-    def explain_again(self) -> None:
-        """Renew the explanation of the verdict, after its results have gained details."""
-        summary = self.recorder.summary
-        if self.recorder.notes.ending is not Ending.FAILED_STEP:
-            summary.because = "\n".join([explain_results(summary), *summary.context])
-
-    def _ending_of_backend(self) -> tuple[Ending, str] | None:
-        """Return the ending and its text if the backend has made the results void."""
+    def _ending_of_backend(self) -> Stopped | None:
+        """Return the ending if the backend has made the results void."""
         world = self.topology.world
         if isinstance(world, ReportsBreakage) and (lost := world.broken):
             # Nodes that were lost with the backend have not failed.
-            return Ending.ERROR, lost
+            return Stopped(Ending.ERROR, lost)
         if isinstance(world, ReportsUnsupported) and world.refused:
             because = refusal(world.refused[0])
-            record_skip(self.recorder.summary, world.refused[0], because)
-            return Ending.REFUSED, because
+            record_skip(self.recorder.summary, self.recorder.docket, world.refused[0], because)
+            return Stopped(Ending.REFUSED, because)
         return None
 
-    def _reasons(self, unreached: Sequence[Reason]) -> list[Reason]:
-        if self.recorder.notes.never_worked:
-            return []  # Whatever else is missing follows from that.
-        cut_short = untested_replacements(self.topology, self.oplog, self.phases, self.faults)
-        of_the_run = list(self.inconclusive.reasons())
-        if WITHOUT_SERVICE.isdisjoint(each.kind for each in of_the_run):
-            kind = ResultKind.WORKLOAD_REJECTED
-            of_the_run += (Reason(kind=kind, text=each) for each in self.proof.reasons())
-        found = (
-            *of_the_run,
-            *self.second_logins.reasons(),
-            *unreached,
-            *cut_short,
+    def _closing(self, unreached: Sequence[Reason]) -> Closed:
+        notes, line_of = self.recorder.notes, self.recorder.line_of
+        of_faults = dict.fromkeys(each.record.line for each in self.faults.all)
+        return Closed(
+            exits=tuple(
+                ObservedExit(
+                    e.node, e.at, e.cause, e.symptom, e.description, str(e.log), (*e.last,)
+                )
+                for e in self.exits.all
+            ),
+            served_calls=self.clerk.served_calls() if self.phases.workloads else (),
+            omissions=tuple(
+                Reason(kind=ResultKind.NOT_EXECUTED, line=line_of(each.location), text=each.reason)
+                for each in self.recorder.pending.omitted()
+            ),
+            keys_never_found=tuple(self.absent_keys.inconclusive_reasons()),
+            unproven=tuple(self.proof.reasons()),
+            untested=(*self.second_logins.reasons(), *unreached, *self._untested_replacements()),
+            never_worked=bool(notes.never_worked),
+            is_partial=notes.is_partial,
+            invariants=tuple(k for k, each in notes.claims.items() if each is Strength.INVARIANT),
+            first_claims=tuple((each, notes.results_before.get(each, 0)) for each in of_faults),
         )
-        return list({(each.kind, str(each)): each for each in found}.values())
+
+    def _untested_replacements(self) -> Iterable[Reason]:
+        if not any(isinstance(each.node, PodNode) for each in self.topology.nodes()):
+            return ()
+        from planc_runtime.engine.watches.replaced_pods import untested_replacements
+
+        return untested_replacements(self.topology, self.oplog, self.phases, self.faults)
 
     def _explain(self) -> None:
         """Add the exits, faults, probes and log lines that help to understand the verdict."""
@@ -227,49 +219,49 @@ class ScenarioOutcome:
             logs,
             logged_errors,
         )
-        for first, *_ in by_statement(failed)[:LISTED]:
-            first.story = details.story(first)
-            has_operation = first.story.witness or first.story.exchanges
-            periods.append(details.period(first, first.story) if has_operation else (0.0, inf))
-        details.mask_credentials(failed)
+        accounts, findings = self.recorder.notes.accounts, self.recorder.docket.findings
+        number_of = {
+            id(e): each.number for e, each in zip(summary.expectations, findings, strict=True)
+        }
+        numbers = [number_of[id(each)] for each in failed]
+        first_ones = [number_of[id(first)] for first, *_ in by_statement(failed)[:LISTED]]
+
+        def told(wanted: Sequence[int]) -> list[ExpectationSummary]:
+            """Return some failures with the accounts so far, on which the next ones build."""
+            self.summarize()
+            results = {
+                e.number: each for e, each in zip(findings, summary.expectations, strict=True)
+            }
+            return [results[number] for number in wanted]
+
+        for number, first in zip(first_ones, told(first_ones), strict=True):
+            if onset := details.onset(first):
+                accounts.periods[number] = onset
+        for number, first in zip(first_ones, told(first_ones), strict=True):
+            story = accounts.stories[number] = details.story(first)
+            has_operation = story.witness or story.exchanges
+            periods.append(details.period(first, story) if has_operation else (0.0, inf))
+        accounts.credentials = details.credentials(told(numbers))
+        failed = told(numbers)
         self._mention_expected_exits(periods or [(0.0, inf)])
         if failed and all(each.kind is ResultKind.RACE for each in failed):
             return  # The errors in the logs are those of all the other trials.
         summary.logged = logged_errors(logs, None)
-        if not failed and errors and (onset := errors[0].first) is not None:
-            summary.logged_with_error = logged_errors(logs, (0.0, onset + WINDOW_MARGIN))
+        if not failed and errors and (began := errors[0].first) is not None:
+            summary.logged_with_error = logged_errors(logs, (0.0, began + WINDOW_MARGIN))
         operations = self.oplog.history.operations
-        for failure in [e for e in failed if e.kind is not ResultKind.UNEXPECTED_EXIT][:_EXPLAINED]:
-            failure.log_lines = lines_near(failure, operations, logs, faults, self.phases.now())
+        pairs = zip(numbers, failed, strict=True)
+        in_logs = [(n, each) for n, each in pairs if each.kind is not ResultKind.UNEXPECTED_EXIT]
+        for number, failure in in_logs[:_EXPLAINED]:
+            lines = lines_near(failure, operations, logs, faults, self.phases.now())
+            accounts.log_lines[number] = lines
+        self.summarize()
 
     @property
     def _settled_at(self) -> float:
         """The time after which an error has outlasted the faults."""
         ends = (each.record.end or each.record.start for each in self.faults.all)
         return max(ends, default=-inf) + WINDOW_MARGIN
-
-    def _fail_unexpected_exits(self) -> None:
-        """Add a failed expectation for each node that exited without a cause in the plan."""
-        line = str(locate_scenario(self.config.declaration))
-        exit_failures = [
-            ExpectationSummary(
-                line=line,
-                text=NO_UNEXPECTED_EXIT,
-                result=Result.FAILED,
-                kind=ResultKind.UNEXPECTED_EXIT,
-                symptom=exited.symptom,
-                data={NODE: exited.node},
-                at=exited.at,
-                measured=f"{exited.node} {exited.description}",
-                wanted="no node exits, unless the scenario or the service is `mortal`",
-                evidence=[f"the last lines of {exited.log}:", *exited.last]
-                if exited.last
-                else [f"{exited.log} is empty"],
-            )
-            for exited in self.exits.all
-            if not exited.cause
-        ]
-        self.recorder.summary.expectations[:0] = exit_failures
 
     def _mention_expected_exits(self, periods: Sequence[tuple[float, float]]) -> None:
         """List the exits that the plan caused or allowed, if they are near a failure or final."""
@@ -296,7 +288,7 @@ class ScenarioOutcome:
         if self.config.declaration.idle_faults:
             summary.idle_faults = [
                 StatementSummary(line=each.line, text=each.name)
-                for each in self.inconclusive.ineffective_faults()
+                for each in ineffective_faults(self.recorder.docket.record.faults)
             ]
             if not any(each.kind is ResultKind.FAULT_WITHOUT_EFFECT for each in summary.reasons):
                 idle = ", ".join(f"`{each.text}`" for each in summary.idle_faults)
@@ -307,7 +299,8 @@ class ScenarioOutcome:
         summary = self.recorder.summary
         if self.recorder.notes.never_worked:
             return
-        described = [*self.inconclusive.rejected_load.descriptions(), *self.proof.descriptions()]
+        rejected = rejected_workloads(self.recorder.docket.record)
+        described = [*rejected, *self.proof.descriptions()]
         summary.remarks[:0] = [text for text in described if text not in summary.because]
 
     def fill_in(self) -> None:
@@ -329,12 +322,10 @@ class ScenarioOutcome:
         for workload in dict.fromkeys(self.phases.workloads):
             summary.remarks += status_remarks(workload, self.oplog.history.operations)
             summary.remarks += failed_commands(workload, self.oplog.history.operations)
-        for each in (
-            *self.second_logins.excuses(),
-            *self.exits.excuses,
-            *self.inconclusive.unread_clocks(),
-        ):
-            summary.add_excuse(each)
+        for each in (*self.second_logins.excuses(), *self.exits.excuses):
+            self.recorder.excuse(each)
+        self.recorder.docket.append(self.recorder.notes.comparable())
+        self.summarize()
         summary.remarks += self.second_logins.remarks(had_faults=bool(summary.faults))
         if isinstance(self.topology.world, HasRemarks):
             summary.remarks = list(dict.fromkeys((*summary.remarks, *self.topology.world.remarks)))

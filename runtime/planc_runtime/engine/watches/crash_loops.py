@@ -15,13 +15,13 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.restart_state import UNPROBED_START
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.record.claims import Heading
 from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
-from planc_runtime.history.verdict import Result
+from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.results.summary import ExpectationSummary
 from planc_runtime.results.verdict_rule import Ending
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.implied_checks import NO_CRASH_LOOP, Has
@@ -125,17 +125,14 @@ class CrashLoops:
 
     def _fail(self, node: ClusterNode, measured: str) -> None:
         last = self._exits_of(node)[-1]
-        self.recorder.summary.expectations.insert(
-            0,
-            ExpectationSummary(
-                line=str(locate_scenario(self.config.declaration)),
-                text=NO_CRASH_LOOP.name,
-                result=Result.FAILED,
-                kind=ResultKind.CRASH_LOOP,
-                symptom=last.symptom,
-                measured=f"{measured}; it last {last.description}",
-                wanted=f"fewer than {LOOP} such exits, unless the scenario or service is `mortal`",
-                evidence=[f"the last lines of {last.log}:", *last.last],
-                data={NODE: node.display_name},
-            ),
+        verdict = Verdict(
+            Result.FAILED,
+            f"{measured}; it last {last.description}",
+            f"fewer than {LOOP} such exits, unless the scenario or service is `mortal`",
+            [f"the last lines of {last.log}:", *last.last],
+            {NODE: node.display_name},
+            ResultKind.CRASH_LOOP,
+            last.symptom,
         )
+        line = str(locate_scenario(self.config.declaration))
+        self.recorder.docket.observe(Heading(line, NO_CRASH_LOOP.name, leads=True), verdict)

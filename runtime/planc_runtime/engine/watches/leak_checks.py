@@ -1,4 +1,4 @@
-"""Verdicts on `levels off`, and the extra rounds of a `repeat` that tell a pool from a leak."""
+"""The samples of `levels off`, and the extra rounds of a `repeat` that tell a pool from a leak."""
 
 from __future__ import annotations
 
@@ -10,10 +10,11 @@ from dataclasses import dataclass, field, replace
 
 from planc_runtime.checkers.growth_trend import Trend, trend_of
 from planc_runtime.engine.control_hooks import ControlHooks
+from planc_runtime.engine.judge.growth import LEVEL
 from planc_runtime.engine.monitor.level_sampler import LevelSample, LevelSampler, SampledLevel
+from planc_runtime.engine.record.claims import NoGrowth
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.time_limit import TimeLimit
-from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.expectations import LevelsOff
 from planc_runtime.plan.expr import Probe
 from planc_runtime.plan.location import SourceLocation
@@ -21,9 +22,6 @@ from planc_runtime.results.summary import PartSummary
 from planc_vocabulary.limits import LEVEL_SAMPLES, LOOP_EXTENSION
 from planc_vocabulary.result_kinds import Routine
 
-_WANTED = "it stops growing with the repetitions"
-_SHOWN = 40
-_LEVEL = (Trend.SETTLED, Trend.LEVEL)
 _DESCRIPTORS = ("connections", "open_files")
 
 
@@ -78,23 +76,9 @@ class _Series:
         is_count = isinstance(sampled, Probe) and sampled.what in _DESCRIPTORS
         return not is_count or min(values[-2:]) - max(values[:planned]) <= largest_pool
 
-    def verdict(self, cut_short: str) -> Verdict:
-        trend, name, values = self.worst()
-        texts = [f"{each:.12g}" for each in values]
-        evidence = [f"samples: {'... ' * (len(texts) > _SHOWN)}{' '.join(texts[-_SHOWN:])}"]
-        data = {"samples": list(values)}
-        course = f"from {texts[0]} to {texts[-1]} in {len(texts)} samples" if texts else ""
-        if trend is Trend.GROWING and not cut_short:
-            measured = f"{name} grew {course}, and was still growing"
-            return Verdict(Result.FAILED, measured, _WANTED, evidence, data, symptom="leak")
-        doubt = self.doubt()
-        if not doubt and trend in _LEVEL:
-            return Verdict(Result.PASSED, f"{name} went {course}, and is level", _WANTED, (), data)
-        doubt = (
-            doubt
-            or f"{name} went {course}, and may still grow; {cut_short or 'repeat it more often'}"
-        )
-        return Verdict(Result.INCONCLUSIVE, doubt, _WANTED, evidence if texts else (), data)
+    def claim(self, cut_short: str) -> NoGrowth:
+        _, name, values = self.worst()
+        return NoGrowth(name, tuple(values), self.doubt(), cut_short)
 
 
 @dataclass(slots=True)
@@ -182,7 +166,7 @@ class LeakChecks:
     def abandon(self) -> None:
         """Show the values that were growing when a step failed, which a leak may have caused."""
         for series in self._open.values():
-            if len(series.samples) >= LEVEL_SAMPLES and series.worst()[0] not in _LEVEL:
+            if len(series.samples) >= LEVEL_SAMPLES and series.worst()[0] not in LEVEL:
                 self._record(series, "the scenario ended before its last sample")
             elif series.part is not None:
                 series.part.doubts.append("the scenario ended before `levels off` was judged")
@@ -193,7 +177,7 @@ class LeakChecks:
             self.recorder.in_part(series.part),
             self.controls.check(series.location, series.expectation),
         ):
-            self.recorder.record_expectation(series.location, text, series.verdict(cut_short))
+            self.recorder.record_at_once(series.location, text, series.claim(cut_short))
 
     def _time_left(self) -> float:
         deadline = self.time_limit.timeout.when() if self.time_limit.timeout else None

@@ -11,16 +11,9 @@ from planc_runtime.checkers.cross_service.agreement import Comparison
 from planc_runtime.checkers.cross_service.appearances import Request, Rule, Snapshot
 from planc_runtime.checkers.cross_service.row_values import Normalizer
 from planc_runtime.checkers.paged_lists import ListRead, Page, Write, find_page
+from planc_runtime.engine.clients.sent_operations import is_api
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.plan.actions import Step
-from planc_runtime.plan.entities import Client
-
-_QUERY_LANGUAGES = ("sql", "redis")
-
-
-def is_api(client: Client) -> bool:
-    """Return whether a client's server may limit a list without the plan asking for that."""
-    return client.over not in _QUERY_LANGUAGES
 
 
 def asks_api(query: Step) -> bool:

@@ -1,18 +1,16 @@
-"""Checks that a time window contains enough evidence for an expectation on that window to pass."""
+"""The check of a plain condition in a window of the run."""
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from planc_runtime.engine.judge.selection import no_mark
+from planc_runtime.engine.judge.selection import no_mark, unless_silent
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.history.history import History
-from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.history.windows import NO_RESPONSE, Window
+from planc_runtime.history.windows import Window
 from planc_runtime.plan.builtin_functions import CountBy
 from planc_runtime.plan.entities import Cluster, Mock
 from planc_runtime.plan.expectations import HistoryOf
@@ -20,15 +18,6 @@ from planc_runtime.plan.expr import NamedValue, describe, evaluate, subexpressio
 from planc_runtime.plan.node_targets import InRole, NamedNode, OneNode
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
-
-
-def unless_silent(verdict: Verdict, history: History, window: Window, phases: RunPhases) -> Verdict:
-    """Turn a pass into inconclusive if no request was both sent and served inside the window."""
-    if verdict.result is not Result.PASSED:
-        return verdict
-    if not phases.whole_run().lacks_responses(with_absences(history.operations), window):
-        return verdict
-    return Verdict(Result.INCONCLUSIVE, NO_RESPONSE.format(window), verdict.wanted)
 
 
 async def condition_in_window(
@@ -59,14 +48,14 @@ async def condition_in_window(
         return Verdict(Result.INCONCLUSIVE, reason, wanted)
     if not any(isinstance(part, HistoryOf) for part in subexpressions(condition)):
         verdict = await check_now()
-        return verdict if is_open else unless_silent(verdict, oplog.history, window, phases)
+        return verdict if is_open else unless_silent(verdict, oplog.history, window, timeline)
     try:
         holds = await evaluate(condition, context.scope(names={"history": inside}))
     except Missing as missing:
         return Verdict(Result.FAILED, missing.message, wanted)
     seen = f"it {'holds' if holds else 'does not hold'} for the {len(inside):,} operations {window}"
     verdict = Verdict(Result.PASSED if holds else Result.FAILED, seen, wanted)
-    return unless_silent(verdict, oplog.history, window, phases)
+    return unless_silent(verdict, oplog.history, window, timeline)
 
 
 def _reads_nodes(condition: Any) -> bool:

@@ -7,16 +7,17 @@ receives the components that it uses, and never a container of them.
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import cache, partial
+from typing import TYPE_CHECKING
 
-from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
 from planc_runtime.engine.explain.meetings import Meetings
-from planc_runtime.engine.judge.exposure import Reach
+from planc_runtime.engine.explain.reach import Reach
 from planc_runtime.engine.lifecycle import Lifecycle
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.summary.outcome import ScenarioOutcome
 from planc_runtime.engine.watches.crash_loops import CrashLoops
-from planc_runtime.engine.wiring.checks import Checks, build_checks
+from planc_runtime.engine.wiring.checks import build_checks
 from planc_runtime.engine.wiring.evidence import Evidence, build_evidence
 from planc_runtime.engine.wiring.interpreter import build_hold, build_interpreter
 from planc_runtime.engine.wiring.monitoring import Monitoring, build_monitoring
@@ -26,6 +27,9 @@ from planc_runtime.engine.wiring.state import RunState, build_state
 from planc_runtime.engine.wiring.statements import build_statements
 from planc_runtime.interfaces.backend import World
 from planc_runtime.results.summary import ScenarioSummary
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
 
 
 def assemble(
@@ -61,7 +65,7 @@ def assemble(
         monitoring.user_code,
         monitoring.monitors,
         requests.controls,
-        _outcome(run, monitoring, requests, evidence, checks),
+        _outcome(run, monitoring, requests, evidence),
         mocks,
         interpreter,
         monitoring.supervisor,
@@ -69,10 +73,17 @@ def assemble(
         statements.aborts,
         statements.missed_deadlines,
         recovery,
-        _reach(run, checks),
+        _reach(run),
+        cache(partial(_replica_survey, evidence)),
         build_hold(run, monitoring, requests, checks, statements, interpreter),
-        ReplicaSurvey(evidence.final_reads),
     )
+
+
+def _replica_survey(evidence: Evidence) -> ReplicaSurvey:
+    # Imported late, because a run that passes does not need it.
+    from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
+
+    return ReplicaSurvey(evidence.final_reads)
 
 
 def _crash_loops(run: RunState, monitoring: Monitoring) -> CrashLoops:
@@ -87,14 +98,14 @@ def _crash_loops(run: RunState, monitoring: Monitoring) -> CrashLoops:
     )
 
 
-def _reach(run: RunState, checks: Checks) -> Reach:
+def _reach(run: RunState) -> Reach:
     summary, notes = run.recorder.summary, run.recorder.notes
     meetings = Meetings(run.oplog, run.phases, run.faults)
-    return Reach(run.config, summary, notes, checks.overlaps, meetings)
+    return Reach(run.config, summary, notes, run.clerk, meetings)
 
 
 def _outcome(
-    run: RunState, monitoring: Monitoring, requests: Requests, evidence: Evidence, checks: Checks
+    run: RunState, monitoring: Monitoring, requests: Requests, evidence: Evidence
 ) -> ScenarioOutcome:
     return ScenarioOutcome(
         run.config,
@@ -105,7 +116,8 @@ def _outcome(
         run.faults,
         monitoring.exits,
         monitoring.observer,
-        checks.inconclusive,
+        run.clerk,
+        requests.absent_keys,
         requests.logins,
         requests.client_factory,
         evidence.proof,

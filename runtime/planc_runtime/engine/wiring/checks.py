@@ -1,4 +1,4 @@
-"""Construction of the components that judge expectations."""
+"""Construction of the components that turn expectations into claims, and have them examined."""
 
 from __future__ import annotations
 
@@ -8,15 +8,12 @@ from functools import cache, partial
 from typing import TYPE_CHECKING
 
 from planc_runtime.engine.control_hooks import ControlHooks
-from planc_runtime.engine.judge.exposure import OverlapCheck
-from planc_runtime.engine.judge.measures import MeasureChecks
-from planc_runtime.engine.judge.overload_correction import OverloadCheck
-from planc_runtime.engine.judge.properties import HistoryChecks
-from planc_runtime.engine.judge.run_doubts import InconclusiveReasons
+from planc_runtime.engine.evidence.gatherer import Gatherer
 from planc_runtime.engine.monitor.absences import is_down_for_good
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
-from planc_runtime.engine.statements.claim_builder import ExpectationEvaluator
+from planc_runtime.engine.statements.claim_builder import ClaimBuilder
+from planc_runtime.engine.statements.open_claims import OpenClaims
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.engine.watches.log_checks import LogChecks
 from planc_runtime.engine.wiring.evidence import Evidence
@@ -26,19 +23,18 @@ from planc_runtime.engine.wiring.state import RunState
 
 if TYPE_CHECKING:
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
-    from planc_runtime.engine.judge.baseline_comparison import Baselines
     from planc_runtime.engine.watches.cross_service_checks import CrossServiceChecks
     from planc_runtime.engine.watches.leak_checks import LeakChecks
+    from planc_runtime.engine.watches.recent_measures import RecentMeasures
 
 
 @dataclass(frozen=True, slots=True)
 class Checks:
     conditions: Conditions
     explorer: StateMachineExplorer
-    measures: MeasureChecks
-    overlaps: OverlapCheck
-    evaluator: ExpectationEvaluator
-    inconclusive: InconclusiveReasons
+    measures: Callable[[], RecentMeasures]
+    builder: ClaimBuilder
+    claims: OpenClaims
     cross_service: Callable[[], CrossServiceChecks]
     leaks: Callable[[], LeakChecks]
 
@@ -63,55 +59,33 @@ def build_checks(
         backs_off=run.config.is_aimed,
     )
     explorer = StateMachineExplorer(topology, context, observer, requests.executor, conditions)
-    overload_check = OverloadCheck(phases, run.overload)
-    measures = MeasureChecks(
-        topology,
-        context,
-        oplog,
-        phases,
-        monitoring.gauges,
-        monitoring.scraper,
-        overload_check,
-        config.errors,
-    )
-    overlaps = OverlapCheck(oplog, phases, is_required=config.strategy.requires_overlaps)
+    measures = partial(_recent_measures, run, monitoring)
     cross_service = cache(partial(_cross_service_checks, run, evidence, dead_nodes))
-    evaluator = ExpectationEvaluator(
+    builder = ClaimBuilder(
+        recorder,
         context,
         oplog,
         phases,
         run.observations,
         conditions,
         explorer,
-        _history_checks(run, monitoring, evidence),
         LogChecks(config, topology, context, phases, monitoring.log_timestamps),
         measures,
-        partial(_baselines, run),
+        monitoring.gauges,
         cross_service,
-        overlaps,
     )
-    inconclusive = InconclusiveReasons(
-        config, recorder, oplog, phases, run.faults, requests.absent_keys, overload_check
-    )
-    leaks = partial(_leak_checks, run, observer, requests.controls)
-    return Checks(
-        conditions, explorer, measures, overlaps, evaluator, inconclusive, cross_service, leaks
-    )
-
-
-def _history_checks(run: RunState, monitoring: Monitoring, evidence: Evidence) -> HistoryChecks:
-    return HistoryChecks(
-        run.config,
-        run.topology,
-        run.oplog,
-        run.phases,
-        run.faults,
-        run.time_limit,
+    gatherer = Gatherer(
+        config,
+        recorder,
+        phases,
         monitoring.user_code,
         evidence.final_reads,
         evidence.queue_drain,
         evidence.convergence,
     )
+    claims = OpenClaims(recorder, run.clerk, gatherer, run.time_limit)
+    leaks = partial(_leak_checks, run, observer, requests.controls)
+    return Checks(conditions, explorer, measures, builder, claims, cross_service, leaks)
 
 
 def _cross_service_checks(
@@ -137,17 +111,18 @@ def _cross_service_checks(
     )
 
 
+def _recent_measures(run: RunState, monitoring: Monitoring) -> RecentMeasures:
+    # Imported late, because many scenarios have no measure.
+    from planc_runtime.engine.watches.recent_measures import RecentMeasures
+
+    return RecentMeasures(run.topology, run.context, run.oplog, run.phases, monitoring.scraper)
+
+
 def _dead_nodes(run: RunState, requests: Requests) -> DeadNodes:
     # Imported late, because few scenarios need it.
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
 
     return DeadNodes(run.topology, run.context, requests.default_cluster)
-
-
-def _baselines(run: RunState) -> Baselines:
-    from planc_runtime.engine.judge.baseline_comparison import Baselines
-
-    return Baselines(run.config, run.world, run.context, run.recorder, run.phases)
 
 
 def _leak_checks(run: RunState, observer: Observer, controls: ControlHooks) -> LeakChecks:

@@ -74,6 +74,7 @@ def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) ->
         monitoring.readiness,
         is_real=run.world.real_time,
     )
+    run.clerk.deletes_reserved_keys = reserved_keys.deletes_reserved_keys
     final_reads = FinalReads(
         config,
         run.world,
@@ -91,7 +92,7 @@ def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) ->
         proof,
         final_reads,
         QueueDrain(config, topology, oplog, phases, clients, faults, run.extender),
-        Convergence(topology, oplog, final_reads, run.extender),
+        Convergence(topology, final_reads, run.extender),
         SourceReader(requests.fanout, requests.executor, config.added),
         ReplicaFinder(topology, context, faults, clients, requests.default_cluster),
     )

@@ -51,7 +51,7 @@ def build_interpreter(
             run.faults,
             statements.waiter,
         ),
-        partial(optional_parts.explore_together, run, requests, checks.evaluator, statements),
+        partial(optional_parts.explore_together, run, requests, statements),
     )
 
 

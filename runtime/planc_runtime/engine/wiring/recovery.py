@@ -50,5 +50,5 @@ def build_recovery(
         StuckLoads(errors),
         InterruptedFlows(recorder, oplog, phases, faults, exemptions, sender, retries),
         RestartedNodes(topology, oplog, phases, faults, restart_probes, is_ready),
-        statements.steps.properties,
+        statements.steps.claims,
     )

@@ -8,6 +8,7 @@ from random import SystemRandom
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.clerk import Clerk
 from planc_runtime.engine.state.cluster_view import ClusterView
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.event_log import EventLog
@@ -40,6 +41,7 @@ class RunState:
     time_limit: TimeLimit
     overload: OverloadMonitor
     extender: WaitExtender
+    clerk: Clerk
 
 
 def build_state(
@@ -56,8 +58,10 @@ def build_state(
     first_value = FIRST_ID if seeks_numbers else 1
     if topology.key_suffix:
         first_value = SystemRandom().choice(SHARED_VALUES)
-    oplog = OperationLog(values=UniqueCounter(first_value))
-    phases = RunPhases(world.now, oplog, faults)
+    record = recorder.docket.record
+    record.errors = config.errors
+    oplog = OperationLog(record.history, values=UniqueCounter(first_value))
+    phases = RunPhases(world.now, faults)
     observations = Observations(world.now)
     view = ClusterView(
         topology, observations, oplog.values, lambda: recorder.has_failed_since_fault
@@ -84,5 +88,6 @@ def build_state(
         context,
         time_limit,
         overload,
-        WaitExtender(overload, phases, faults, time_limit, summary),
+        WaitExtender(overload, phases, faults, time_limit, recorder),
+        Clerk(config, recorder, topology, oplog, phases, faults, overload),
     )

@@ -18,12 +18,10 @@ from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.failed_systems import earlier_failure
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
-from planc_runtime.engine.statements.backlog_drain import BacklogDrain
 from planc_runtime.engine.statements.control_flow import ControlFlow
 from planc_runtime.engine.statements.known_symptoms import KnownSymptoms
 from planc_runtime.engine.statements.late_effects import LateEffects
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
-from planc_runtime.engine.statements.open_properties import OpenProperties
 from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.starting_nodes import StartingNodes
@@ -42,6 +40,7 @@ from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.variables import CHOICES
 
 if TYPE_CHECKING:
+    from planc_runtime.engine.statements.backlog_drain import BacklogDrain
     from planc_runtime.engine.statements.running_system_guard import RunningSystemGuard
     from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
     from planc_runtime.interfaces.suites import RunsSuite
@@ -86,20 +85,13 @@ def build_statements(
         requests.fanout,
         requests.executor,
         conditions,
-        checks.evaluator,
+        checks.builder,
         missed_deadlines,
         checks.leaks,
         late_effects,
         evidence.proof,
         partial(_set_up_diagnosis, run),
-        OpenProperties(
-            recorder,
-            oplog,
-            phases,
-            faults,
-            checks.evaluator.judge_again,
-            evidence.convergence.begin_afresh,
-        ),
+        checks.claims,
         starting,
     )
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, checks.measures)
@@ -111,9 +103,7 @@ def build_statements(
     launcher = build_launcher(run, monitoring, requests, startup, injectors)
     values = WorkloadValues(config, run.world, context, phases, monitoring.user_code)
     exemptions = Exemptions(config, recorder, oplog, phases, Healings(run.topology, faults))
-    retries = Retries(
-        phases.now, run.overload, recorder.summary, is_simulated=not run.world.real_time
-    )
+    retries = Retries(phases.now, run.overload, recorder, is_simulated=not run.world.real_time)
     commands = CommandRecovery(recorder, exemptions, retries, startup.waiter.wait_ready)
     blocks = BlockRunner(
         config,
@@ -133,7 +123,7 @@ def build_statements(
         commands.after_block,
         monitoring.scraper.catch_up,
     )
-    backlog = BacklogDrain(run.topology, context, oplog, phases, blocks, config.added)
+    backlog = partial(_backlog_drain, run, blocks)
     searches = Searches(
         config,
         run.world,
@@ -141,7 +131,7 @@ def build_statements(
         recorder,
         phases,
         monitoring.user_code,
-        checks.inconclusive,
+        checks.claims,
         backlog,
         steps.thresholds,
     )
@@ -160,6 +150,13 @@ def build_statements(
     )
 
 
+def _backlog_drain(run: RunState, blocks: BlockRunner) -> BacklogDrain:
+    # Imported late, because few scenarios search.
+    from planc_runtime.engine.statements.backlog_drain import BacklogDrain
+
+    return BacklogDrain(run.topology, run.context, run.oplog, run.phases, blocks, run.config.added)
+
+
 def _set_up_diagnosis(run: RunState) -> SetUpDiagnosis:
     # Imported late, because a simulation that passes does not need it.
     from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
@@ -168,13 +165,14 @@ def _set_up_diagnosis(run: RunState) -> SetUpDiagnosis:
 
 
 def _guard(run: RunState, checks: Checks, aborts: AbortMonitor) -> RunningSystemGuard:
+    from planc_runtime.engine.statements.first_success import withhold_fault
     from planc_runtime.engine.statements.running_system_guard import RunningSystemGuard
 
     wait_for_load = None
     if isinstance(run.world, InjectsThroughHooks):
         # The first fault depends on the responses that a load has received so far.
         run.oplog.is_watched |= bool(run.config.declaration.facts.faults)
-        wait_for_load = checks.inconclusive.rejected_load.withhold_fault
+        wait_for_load = partial(withhold_fault, run.oplog.history, run.phases, run.faults)
     earlier = partial(earlier_failure, run.config, run.recorder.notes.systems)
     guard = RunningSystemGuard(run.recorder, run.faults, aborts, wait_for_load, earlier)
     run.recorder.on_failure = guard.note_failure

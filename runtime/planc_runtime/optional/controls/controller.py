@@ -192,7 +192,8 @@ class Controller(ControlHooks):
 
     def _record(self, line: int, expectation: Any, window: Window | None) -> None:
         run, defect = self._run, self._defect
-        measured = next((each.data.get("value") for each in run.summary.expectations[-1:]), None)
+        latest = run.latest_finding()
+        measured = None if latest is None else latest.verdict.data.get("value")
         requirements = Derivation(run, self._log, line, measured).of(expectation, window)
         reached = defect is not None and any(
             item.subject.reached_by(defect.effects, run.timeline())

@@ -11,6 +11,7 @@ from pathlib import Path
 from random import Random
 
 from planc_runtime.engine.control_hooks import ControlledNode
+from planc_runtime.engine.judge.findings import Finding
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.history import History
 from planc_runtime.history.windows import Timeline
@@ -38,6 +39,7 @@ class Run:
     rng: Callable[..., Random]
     line: Callable[..., PlanLine]
     note: Callable[..., None]
+    latest_finding: Callable[[], Finding | None]
 
 
 def injected_faults(run: Run) -> list[ActiveFault]:

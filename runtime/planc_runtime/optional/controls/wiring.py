@@ -5,6 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 from functools import partial
 
+from planc_runtime.engine.judge.selection import MeasuredRuns
 from planc_runtime.engine.strategy import OnlyRun, Strategy
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.optional.controls.controller import Controller
@@ -48,10 +49,11 @@ def _build_controller(control: str | None, run: RunState, *, survey: bool) -> Co
         phases.marks,
         phases.workloads,
         run.topology.nodes,
-        phases.timeline,
+        lambda: MeasuredRuns.of(run.clerk.current()).span(),
         run.context.scope,
         config.rng,
         config.line,
         run.recorder.note,
+        lambda: run.recorder.docket.latest,
     )
     return Controller(controlled, control, survey=survey)

@@ -9,12 +9,15 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from planc_runtime.engine.judge.run_doubts import InconclusiveReasons
+from planc_runtime.engine.evidence.lost_answers import discount_unsent_requests
+from planc_runtime.engine.judge.idle_faults import are_idle_faults_allowed, fault_reasons
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.record.entries import Withdrawn
 from planc_runtime.engine.recovery.commands import CommandRecovery
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.start_waiter import StartWaiter
+from planc_runtime.engine.state.clerk import Clerk
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.errors import CannotRun
@@ -22,6 +25,7 @@ from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.optional.hold.fault_block import FaultBlock
+from planc_runtime.results.summary import Reason
 
 _EXIT_DELAY = 0.05
 """Seconds in which the exit of a node that has just closed its connections becomes known."""
@@ -37,7 +41,7 @@ class StatementRunner:
     faults: ActiveFaults
     interpreter: Interpreter
     waiter: StartWaiter
-    inconclusive: InconclusiveReasons
+    clerk: Clerk
     commands: CommandRecovery
     names: dict[str, Any] = field(default_factory=dict)
     """The declarations and variables, which all statements share."""
@@ -57,6 +61,7 @@ class StatementRunner:
             program = compile(code, file, "exec", flags=ast.PyCF_ALLOW_TOP_LEVEL_AWAIT)
             if (running := eval(program, self.names)) is not None:
                 await running
+            await self.interpreter.settle()
             self.interpreter.finish_body(completed=True)
             await self.commands.verify_passes()
         finally:
@@ -93,12 +98,12 @@ class StatementRunner:
 
     def take_problems(self) -> Iterator[str]:
         """Yield what would keep a scenario from passing, each thing once."""
-        expectations = self.recorder.summary.expectations
-        for each in expectations:
+        docket = self.recorder.docket
+        for each in self.recorder.results:
             if each.result is not Result.PASSED:
                 headline = f"{each.result.value}: {each.text}: {each.measured}"
                 yield "\n  ".join([headline, *each.evidence])
-        expectations.clear()
+        docket.append(Withdrawn(tuple(each.number for each in docket.findings)))
         while omitted := self.recorder.pending.omitted():
             self.recorder.pending.discard(omitted[0])
             yield omitted[0].reason
@@ -107,8 +112,14 @@ class StatementRunner:
             own = self._faults_of(number)
             if waiting.isdisjoint(map(id, actions)) and all(e.record.end is not None for e in own):
                 del self._actions[number]
-                judge = replace(self.inconclusive, faults=replace(self.faults, all=own))
-                yield from (reason.text for reason in judge.fault_reasons())
+                yield from (reason.text for reason in self._fault_reasons(own))
+
+    def _fault_reasons(self, own: list[ActiveFault]) -> Iterator[Reason]:
+        clerk = self.clerk
+        discount_unsent_requests(replace(self.faults, all=own), clerk.oplog, clerk.phases)
+        record = clerk.current()
+        faults = [each for each in record.faults if self.faults.all[each.number] in own]
+        return fault_reasons(faults, may_be_idle=are_idle_faults_allowed(faults, (), record.rules))
 
     def _all_actions(self) -> list[object]:
         return [*(e.statement for e in self.faults.all), *(e.fault for e in self.faults.armed.all)]

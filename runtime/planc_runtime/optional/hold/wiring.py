@@ -33,7 +33,7 @@ def build_hold(
         run.faults,
         interpreter,
         statements.waiter,
-        checks.inconclusive,
+        run.clerk,
         statements.commands,
     )
     exits, callers = monitoring.exits, requests.callers

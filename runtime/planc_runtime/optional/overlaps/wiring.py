@@ -4,10 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import AsyncExitStack, closing, suppress
-from functools import partial
 
 from planc_runtime.engine.startup.mock_server import MockServer
-from planc_runtime.engine.statements.claim_builder import ExpectationEvaluator
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.engine.wiring.statements import Statements
@@ -35,7 +33,6 @@ from planc_runtime.plan.overlaps import ExploreTogether
 async def explore_together(
     run: RunState,
     requests: Requests,
-    evaluator: ExpectationEvaluator,
     statements: Statements,
     block: ExploreTogether,
     earlier: Sequence[Definition],
@@ -61,7 +58,7 @@ async def explore_together(
             )
             ledger = Ledger(observer, services.cluster_of, services.workers)
             session = Session(block, earlier, sender, ledger)
-            evaluate = partial(evaluator.evaluate_expectation, window=None)
+            evaluate = statements.steps.verdict_on
             invariants = Invariants(block.invariants, session, sender, observer, evaluate)
             runner = Runner(session, sender, observer, invariants)
             versions = statements.upgrader.versions

@@ -8,6 +8,7 @@ from typing import Any
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import number
+from planc_runtime.engine.record.entries import Withdrawn
 from planc_runtime.engine.recovery.check import Recovery
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults.capability_checks import require
@@ -64,10 +65,9 @@ class Explorer(QuickChecks):
         self._probe.check_exits()
         if self._recorder.end_scenario is None:
             return None
-        results = self._recorder.summary.expectations
-        undecided = [each for each in results if each.result is Result.INCONCLUSIVE]
-        results.clear()
-        return undecided
+        docket, results = self._recorder.docket, self._recorder.results
+        docket.append(Withdrawn(tuple(each.number for each in docket.findings)))
+        return [each for each in results if each.result is Result.INCONCLUSIVE]
 
     def _is_quick_at(self, line: PlanLine) -> bool:
         return self._is_quick

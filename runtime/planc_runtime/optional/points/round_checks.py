@@ -94,10 +94,11 @@ class RoundChecks(QuickChecks):
             return
         await super().end_body()
         latest = {_identity(each.expectation): each for each in self._open}
-        results = self._recorder.summary.expectations
-        earlier = len(results)
+        docket = self._recorder.docket
+        earlier = docket.next_number
         await run_concurrently(map(self._watch_to_end, latest.values()))
-        if not self._has_failed and all(e.result is Result.PASSED for e in results[earlier:]):
+        later = docket.findings_from(earlier)
+        if not self._has_failed and all(each.result is Result.PASSED for each in later):
             self._open.clear()
             self._emit_decided()
 
@@ -117,7 +118,7 @@ class RoundChecks(QuickChecks):
         await self._recovery.check_round()
 
     def _end_round(self, recovery: float) -> None:
-        results, faults = self._recorder.summary.expectations, self._recovery.healings.faults.all
+        results, faults = self._recorder.results, self._recovery.healings.faults.all
         if any(each.kind in _UNDECIDED for each in results):
             raise Inconclusive("it is unknown whether the cluster has recovered")
         ends = (end_of(each) for each in faults[self._earlier_faults :] if each.is_disturbance)

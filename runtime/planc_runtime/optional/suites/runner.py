@@ -96,7 +96,7 @@ class SuiteRunner:
         """Learn which tests pass before the first fault. Raises UnusableSuite in a hunt."""
         self.is_load, self.executions = is_load, []
         if not self.history:
-            self.passes.earlier_results = [*self.recorder.summary.expectations]
+            self.passes.first_claim = self.recorder.docket.next_number
         if self.judges_each_test:
             await self._sample(2 if is_load or has_statements else 0)
         elif is_load and has_statements and not (self.faults.all or self.baseline.executions):
@@ -231,7 +231,7 @@ class SuiteRunner:
             )
         if (failed := [each for each in self.executions if each.failed]) and not self.has_failed:
             total, failure = len(self.executions), failed[0].describe(failed[0].failed)
-            self.recorder.summary.add_excuse(
+            self.recorder.excuse(
                 SUITE_AS_LOAD.used(len(failed), suite=self.name, total=total, failure=failure)
             )
 
@@ -282,12 +282,12 @@ class SuiteRunner:
         # A hunt recognizes the same violation by its text, whichever load has shown it.
         text = f"{self.name} passes again"
         if self.judges_each_test:
-            self.recorder.record_implicit(text, verdict, site.concern, site.location)
+            found = self.recorder.record_implicit(text, verdict, site.concern, site.location)
         else:
             with self.controls.check(site.location, site.check):
-                self.recorder.record_expectation(site.location, text, verdict, site.concern)
+                found = self.recorder.record_expectation(site.location, text, verdict, site.concern)
         if verdict.result is Result.PASSED:
-            self.passes.entries.append((site, self.recorder.summary.expectations[-1]))
+            self.passes.entries.append((site, found))
 
     # --- for the check that it could have failed ---
 

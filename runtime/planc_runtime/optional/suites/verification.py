@@ -37,8 +37,7 @@ async def verify_passes(
                 f"planc cannot tell whether {runner.name} connects by itself and could have "
                 f"failed, because no stub can replace {runner.cluster}: {obstacle}"
             )
-    results = recorder.summary.expectations
-    withdrawn = {runner: runner.passes.withdraw(results) for runner in blind}
+    withdrawn = {runner: runner.passes.withdraw(recorder.docket) for runner in blind}
     for runner in runners:
         runner.passes.entries.clear()
     # A hunt adds checks of its own, but only requests can show that a service works again.
@@ -66,7 +65,7 @@ def _is_only_load(runner: SuiteRunner, sites: Collection[Site]) -> bool:
     if runner.history[-1].traffic.has_only_errors:
         return False
     is_load = all(each.check.load_start is not None for each in sites)
-    return is_load and bool(runner.passes.later_results(runner.recorder.summary.expectations))
+    return is_load and bool(runner.recorder.docket.findings_from(runner.passes.first_claim))
 
 
 async def _apply_defect(runner: SuiteRunner) -> None:
@@ -74,5 +73,5 @@ async def _apply_defect(runner: SuiteRunner) -> None:
     execution, _ = await runner.blind_pass_check.against(Breakage.ERRORS)
     runner.controls.command_broken(runner.name, execution.start)
     verdict = runner.verdict_against_stub(execution)
-    for site in runner.passes.withdraw(runner.recorder.summary.expectations):
+    for site in runner.passes.withdraw(runner.recorder.docket):
         runner.record(verdict, site)

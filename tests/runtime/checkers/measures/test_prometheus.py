@@ -9,8 +9,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.checkers.measures.prometheus import ScrapedMetric, of_metric, unit_of
+from planc_runtime.checkers.measures.prometheus import of_metric, unit_of
 from planc_runtime.history import Intervals
+from planc_runtime.history.scraped_metric import ScrapedMetric
 from planc_runtime.interfaces.unit_formatting import show
 
 WHOLE = Intervals(((0.0, 100.0),))

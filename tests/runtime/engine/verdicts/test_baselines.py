@@ -8,7 +8,8 @@ from typing import Any
 import pytest
 
 from planc_runtime.engine.evidence import baseline_store
-from planc_runtime.engine.evidence.baseline_store import BaselineStore, Runs
+from planc_runtime.engine.evidence.baseline_store import BaselineStore
+from planc_runtime.engine.record.entries import BaselineRuns
 
 pytestmark = pytest.mark.process
 
@@ -112,15 +113,15 @@ def kept(tmp_path: Path, machine: str = "here", **options: bool) -> BaselineStor
 
 def test_runs_are_stored_per_host(tmp_path: Path) -> None:
     assert kept(tmp_path).read().values == ()
-    assert kept(tmp_path).save(Runs(0.5, ((1.0, 2.0),))) == "kept as a baseline"
-    assert kept(tmp_path).read() == Runs(0.5, ((1.0, 2.0),))
+    assert kept(tmp_path).save(BaselineRuns(0.5, ((1.0, 2.0),))) == "kept as a baseline"
+    assert kept(tmp_path).read() == BaselineRuns(0.5, ((1.0, 2.0),))
     assert kept(tmp_path, machine="there").read().values == ()
     assert kept(tmp_path, renew=True).read().values == ()
     assert [path.name for path in (tmp_path / "baselines").iterdir()] == ["x.json"]
 
 
 def test_a_planted_bug_makes_no_baseline(tmp_path: Path) -> None:
-    assert "not kept" in kept(tmp_path, may_save=False).save(Runs(0.5, ((1.0,),)))
+    assert "not kept" in kept(tmp_path, may_save=False).save(BaselineRuns(0.5, ((1.0,),)))
     assert not (tmp_path / "baselines").exists()
 
 
@@ -128,7 +129,7 @@ def test_a_planted_bug_makes_no_baseline(tmp_path: Path) -> None:
     "text", ["", "[]", '{"machine": "here"}', '{"machine": "here", "length": 1, "values": [[]]}']
 )
 def test_a_file_of_another_shape_counts_as_absent(tmp_path: Path, text: str) -> None:
-    kept(tmp_path).save(Runs(0.5, ((1.0,),)))
+    kept(tmp_path).save(BaselineRuns(0.5, ((1.0,),)))
     (tmp_path / "baselines/x.json").write_text(text)
     assert kept(tmp_path).read().values == ()
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.engine.judge.run_doubts import InconclusiveReasons
+from planc_runtime.engine.judge.run_doubts import RunDoubts
 from planc_runtime.engine.overload.cpu_waits import CpuWaits
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.results.summary import Reason
@@ -59,7 +59,7 @@ def test_the_reason_leads_with_what_is_missing_and_points_to_the_logs(
     monkeypatch.setattr(OverloadMonitor, "explain_delay", lambda *_: "the host was busy")
     monkeypatch.setattr(CpuWaits, "around", lambda _, start, end: end - start)
     reasons = [Reason(kind=ResultKind.OVERLOAD, text=each) for each in others]
-    monkeypatch.setattr(InconclusiveReasons, "reasons", lambda _: reasons)
+    monkeypatch.setattr(RunDoubts, "reasons", lambda *_: reasons)
 
     [summary] = ran(tmp_path, PLAN)
 

@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
-from planc_runtime.engine.judge.run_doubts import InconclusiveReasons, lag_p99
-from planc_runtime.history.verdict import Concern, Result
-from planc_runtime.results.summary import ExpectationSummary, ScenarioVerdict
+from planc_runtime.engine.judge.findings import Finding
+from planc_runtime.engine.judge.run_doubts import RunDoubts
+from planc_runtime.engine.record.claims import Heading
+from planc_runtime.engine.record.facts import BlockFacts, LoadFacts
+from planc_runtime.engine.record.run_record import RunRecord
+from planc_runtime.engine.state.clerk import lag_p99
+from planc_runtime.history.verdict import Concern, Result, Verdict
+from planc_runtime.results.summary import ScenarioVerdict
 from planc_runtime.workloads import LoadStats
 
 pytestmark = pytest.mark.process
@@ -196,22 +200,12 @@ def test_a_lagging_load_generator_is_inconclusive(
 ) -> None:
     """The tolerated lag is smaller for service levels than for safety properties."""
 
-    class Bare:
-        class summary:
-            expectations = (
-                ExpectationSummary(line="", text="", result=Result.PASSED, concern=concern),
-            )
-
-        class block:
-            loads = [LoadStats("load", lags=[0.0] * 90 + [late] * 10)]  # noqa: RUF012
-
-        blocks = [block]  # noqa: RUF012
-
-    reasons: Any = SimpleNamespace(recorder=Bare)
-    blocks: Any = Bare.blocks
-    found = list(InconclusiveReasons.slow_generators(reasons, blocks))
+    lag = lag_p99(LoadStats("load", lags=[0.0] * 90 + [late] * 10))
+    block = BlockFacts(0, 0.0, 1.0, (LoadFacts("load", 1.0, 100, 100, 0, lag, False, ()),), True)
+    finding = Finding(0, Heading("", "", concern), Verdict(Result.PASSED, ""), None)
+    found = list(RunDoubts(RunRecord(), [finding]).slow_generators([block]))
     assert bool(found) is doubtful
-    assert lag_p99(Bare.block.loads[0]) == late
+    assert lag == late
 
 
 def test_a_system_that_never_serves_again_is_waited_for_once(project: Any) -> None:

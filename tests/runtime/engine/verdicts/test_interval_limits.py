@@ -9,9 +9,9 @@ import pytest
 from planc_runtime.checkers.measures import Measurement
 from planc_runtime.checkers.measures.interval_comparison import decide
 from planc_runtime.engine.judge.measures import _verdict
-from planc_runtime.plan.expectations import Measure
+from planc_runtime.engine.record.claims import Measured
 
-WANTED = Measure("memory growth", target=None)
+WANTED = Measured("memory growth", "memory growth")
 BOUNDS = {"n1": (1.0, 3.0), "n2": (5.0, 9.0), "n3": (-inf, inf)}
 
 

@@ -1,0 +1,78 @@
+"""The verdict of a stored scenario, which the judge derives again from the records of its runs."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from planc_runtime.engine.judge.docket import Docket
+from planc_runtime.engine.record.entries import Closed, Comparable, Entry, Examined
+from planc_runtime.engine.record.facts import NodeFacts
+from planc_runtime.engine.record.stored_record import history_at, read_entries
+from planc_runtime.engine.state.run_notes import Accounts, RunNotes
+from planc_runtime.engine.summary.builder import summarize
+from planc_runtime.engine.summary.finished_run import FinishedRun
+from planc_runtime.engine.summary.joint_summary import join
+from planc_runtime.history import History
+from planc_runtime.history.operation import Operation
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.verdict_rule import Ending, set_verdict
+from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.scenario_runs import Run
+
+_AROUND_THE_RUN = {
+    ResultKind.UNEXPECTED_PASS: Ending.UNEXPECTED_PASS,
+    ResultKind.NOT_REPRODUCED: Ending.INCOMPLETE,
+    ResultKind.CLEAN_UP_FAILED: Ending.ERROR,
+    ResultKind.PYTEST_ERROR: Ending.ERROR,
+}
+"""The events after the last run, which only the summary has, and how each ends a scenario."""
+
+
+def replay_scenario(folder: Path) -> ScenarioSummary:
+    """Return the folder's summary with results and a verdict that do not depend on the stored ones.
+
+    Raises OSError, or ValueError if a file is malformed or from a later release.
+    """
+    stored = ScenarioSummary.read(folder)
+    run = _replay_run(folder, stored)
+    summary = run.summary
+    if stored.other_run is not None:
+        subfolder = folder / stored.other_run.run
+        other = _replay_run(subfolder, ScenarioSummary.read(subfolder))
+        summary = join(run, other) if stored.run is Run.STRESS else join(other, run)
+    # pytest decides whether a mark on the whole scenario is in effect.
+    is_marked = stored.verdict is ScenarioVerdict.XFAILED and stored.failure_count > 0
+    if is_marked and summary.verdict is ScenarioVerdict.FAILED:
+        set_verdict(summary, Ending.EXPECTED_FAILURE, summary.because)
+    for reason in (each for each in stored.reasons if each.kind in _AROUND_THE_RUN):
+        summary.reasons.append(reason)
+        if summary.verdict not in (ScenarioVerdict.FAILED, ScenarioVerdict.ERROR):
+            set_verdict(summary, _AROUND_THE_RUN[reason.kind], reason.text)
+    return summary
+
+
+def _replay_run(folder: Path, stored: ScenarioSummary) -> FinishedRun:
+    path, docket = folder / "history.jsonl", Docket()
+    # A run that has not started has no history.
+    operations = History.read_jsonl(path).operations if path.exists() else []
+    entries = list(read_entries(folder))
+    _name_first_cluster(entries, operations)
+    for entry in entries:
+        if isinstance(entry, Examined | Closed):
+            docket.record.history = history_at(operations, docket.record.progress)
+        if not isinstance(entry, Examined):
+            docket.append(entry)
+        elif need := docket.examine(entry.number):
+            raise ValueError(f"the record lacks the evidence `{need.kind}` for its history")
+    summary = stored.model_copy(update={"other_run": None})
+    summarize(summary, docket, Accounts())
+    comparable = docket.record.all(Comparable)
+    return FinishedRun(summary, RunNotes.of(comparable[-1]) if comparable else RunNotes())
+
+
+def _name_first_cluster(entries: Sequence[Entry], operations: Sequence[Operation]) -> None:
+    """A stored operation names its cluster only if the run had several."""
+    first = next((each.cluster for each in entries if isinstance(each, NodeFacts)), None)
+    for each in operations:
+        each.cluster = each.cluster or first

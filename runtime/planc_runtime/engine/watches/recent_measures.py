@@ -1,0 +1,83 @@
+"""The measures of the last seconds of a running load, which `abort when` watches."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from planc_runtime.checkers.measures import Measurement, measure
+from planc_runtime.checkers.measures.prometheus import of_metric
+from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.history import History
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import is_stream_event
+from planc_runtime.history.scraped_metric import ScrapedMetric
+from planc_runtime.history.windows import Intervals, Timeline
+from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.plan.expectations import Measure
+from planc_runtime.plan.expr import value_of
+from planc_runtime.plan.node_targets import nodes_in
+from planc_runtime.plan.scope import Missing
+from planc_vocabulary.measures import MEASURES_BY_LABEL
+
+_MIN_LOAD_SECONDS = 0.5
+"""The age below which a load has sent too few requests for a measure."""
+_MAX_REQUEST_SECONDS = 60.0
+
+
+@dataclass(frozen=True, slots=True)
+class RecentMeasures:
+    topology: Topology
+    context: EvalContext
+    oplog: OperationLog
+    phases: RunPhases
+    scraper: MetricsScraper
+
+    def measure_recent(self, wanted: Measure, seconds: float) -> Measurement:
+        """Compute a measure over the last seconds of a run that is in progress. Raises Missing."""
+        scope, now, began = self.context.scope(), self.context.now(), self.phases.load_since
+        if wanted.metric is not None:
+            scraped, spans = self.scraped(wanted), Intervals(((now - seconds, now),))
+            return of_metric(str(value_of(wanted.metric, scope)), wanted.stat or "", scraped, spans)
+        if began is None or now - began < _MIN_LOAD_SECONDS:
+            raise Missing("no load was running")
+        start = max(began, now - seconds)
+        history = self.oplog.history.operations
+        first = bisect_left(history, start - _MAX_REQUEST_SECONDS, key=lambda each: each.invoked)
+        self.mark_forgotten_keys(history[first:])
+        # A request that timed out counts when it ends. One in flight has no outcome yet.
+        recent = [
+            each
+            for each in history[first:]
+            if each.workload and each.completed is not None and each.completed >= start
+            if wanted.on is None or each.workload == wanted.on.name
+            if not is_stream_event(each)
+        ]
+        if not recent and MEASURES_BY_LABEL[wanted.name].type == "rate":
+            return Measurement(0.0, "/s", 0)
+        of = None if wanted.of is None else str(value_of(wanted.of, scope))
+        return measure(wanted.name, History(recent), Timeline(start, now), of=of, stat=wanted.stat)
+
+    def mark_forgotten_keys(self, operations: Sequence[Operation]) -> None:
+        if any(each.reply_class is ReplyClass.NOT_FOUND for each in operations):
+            from planc_runtime.engine.clients.forgotten_keys import mark_forgotten_keys
+
+            mark_forgotten_keys(operations, self.oplog, self.phases, self.topology)
+
+    def scraped(self, wanted: Measure) -> dict[str, ScrapedMetric]:
+        scope = self.context.scope()
+        labels = value_of(wanted.labels, scope) if wanted.labels is not None else {}
+        label_strings = {str(name): str(value) for name, value in dict(labels).items()}
+        name = str(value_of(wanted.metric, scope))
+        return self.scraper.scraped(self.nodes_of(wanted), name, label_strings)
+
+    def nodes_of(self, wanted: Measure) -> list[ClusterNode]:
+        assert wanted.target is not None
+        named = {(e.cluster, e.name) for e in nodes_in(wanted.target, self.context.scope())}
+        return [node for node in self.topology.nodes() if (node.cluster, node.name) in named]
