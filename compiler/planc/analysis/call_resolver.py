@@ -155,8 +155,9 @@ class CallResolver:
         reference = self.resolver.names.declared(node.client, scope, "client")
         client = self.resolver.names.model(reference.key) if reference else None
         operation = client.operation(node.operation.id) if isinstance(client, m.Client) else None
-        declared = (operation.parameters, operation.defaults) if operation else (None, ())
-        arguments = call_arguments(self.resolver, node, *declared, scope)
+        parameters = operation.parameters if operation else None
+        defaults = operation.defaults if operation else ()
+        arguments = call_arguments(self.resolver, node, parameters, defaults, scope)
         if reference is None or not isinstance(client, m.Client):
             return None
         self.check_operation(client, node.operation, len(arguments))

@@ -110,5 +110,5 @@ def comprehension(
         type=list_type([item]) if node.key is None else "record",
         loops=tuple(loops),
         item=item,
-        field_name=node.key and resolver.analyse(node.key, scope),
+        field_name=resolver.analyse(node.key, scope) if node.key else None,
     )

@@ -19,7 +19,7 @@ def used_names(nodes: Iterable[n.Node]) -> set[str]:
     """
     found: set[str] = set()
     for node in nodes:
-        declared = set()
+        declared: set[int] = set()
         for part in walk(node):
             if isinstance(part, _BINDERS):
                 declared.update(map(id, walk(part.name)))

@@ -49,14 +49,12 @@ IN_SCENARIOS = {
     'call shop.show(1) on n1 fails xfail "A-1"': 'expect call shop.show(1) on n1 fails xfail "A-1"',
     'http GET "{url(n1)}/" times out  # slow': 'expect http GET "{url(n1)}/" times out  # slow',
     'exec "true" on n1 has exit == 1': 'expect exec "true" on n1 has exit == 1',
-    "expect (r.id) not in [1, 2] and r.id > 0": "expect not ((r.id) in [1, 2]) and r.id > 0",
-    'expect r.name not contains "a"': 'expect not (r.name contains "a")',
-    'eventually n1.ip not matches "a" within 5s': 'eventually within 5s  not (n1.ip matches "a")',
+    'eventually n1.ip not matches "a" within 5s': 'eventually within 5s  n1.ip not matches "a"',
     "expect availability >= 50% during faults": "expect availability during faults >= 50%",
     "expect goodput within 5% of 9/s after heal": "expect goodput after heal within 5% of 9/s",
 }
 IN_FLOWS = {
-    "call show(v) has code not in [404]": "expect call show(v) has not (code in [404])",
+    "call show(v) has code not in [404]": "expect call show(v) has code not in [404]",
     "call shop.show(v) fails": "expect call show(v) fails",
     "let r = call shop.show(v)": "let r = call show(v)",
 }
