@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from typing import ClassVar
 
 
 def noun_for(count: int, noun: str) -> str:
@@ -23,13 +25,44 @@ def join_words(words: Iterable[str], last: str = "and") -> str:
     return f"{', '.join(listed[:-1])} {last} {listed[-1]}"
 
 
+class CutLists:
+    """The lists that `first_few` has cut short during a run, for a reader who wants all of them."""
+
+    _collecting: ClassVar[list[CutLists]] = []
+    _MOST = 500
+    """A poll may describe its progress many times, and only the last texts are ever shown."""
+
+    def __init__(self) -> None:
+        self.whole: dict[str, str] = {}
+        """Each list by its short form."""
+
+    @contextmanager
+    def collecting(self) -> Iterator[None]:
+        self._collecting.append(self)
+        try:
+            yield
+        finally:
+            self._collecting.remove(self)
+
+    @classmethod
+    def note(cls, short: str, whole: str) -> None:
+        for each in cls._collecting:
+            each.whole.pop(short, None)
+            each.whole[short] = whole
+            if len(each.whole) > cls._MOST:
+                del each.whole[next(iter(each.whole))]
+
+
 def first_few(
     items: Iterable[str], most: int, *, separator: str = ", ", last: str = " and "
 ) -> str:
-    """Return the first items, and count the others: `a, b and 3 more`."""
+    """Return the first items, and count the others: `a, b and 3 more`. It never hides only one."""
     listed = list(items)
-    shown = separator.join(listed[:most])
-    return f"{shown}{last}{len(listed) - most:,} more" if len(listed) > most else shown
+    if len(listed) <= most + 1:
+        return separator.join(listed)
+    short = f"{separator.join(listed[:most])}{last}{len(listed) - most:,} more"
+    CutLists.note(short, separator.join(listed))
+    return short
 
 
 def some_names(names: Iterable[str], most: int = 6) -> str:

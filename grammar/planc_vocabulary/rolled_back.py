@@ -57,9 +57,22 @@ class RolledBack:
         }[self.change]
 
 
-def describe_changes(changes: Sequence[RolledBack]) -> str:
-    """List the first changes in words."""
-    text = first_few(map(str, changes), _MAX_LISTED, last=", and ") or "nothing"
+_BY_HARM = (
+    FileChange.RENAMED,
+    FileChange.REPLACED,
+    FileChange.REMOVED,
+    FileChange.WRITTEN,
+    FileChange.CREATED,
+)
+"""A program that renames a file relies on finding it, while many new files are only caches."""
+
+
+def describe_changes(changes: Sequence[RolledBack], *, is_whole: bool = False) -> str:
+    """List changes in words. A long list begins with those that are most likely to do harm."""
+    if len(changes) > _MAX_LISTED + 1:
+        changes = sorted(changes, key=lambda each: _BY_HARM.index(each.change))
+    most = len(changes) if is_whole else _MAX_LISTED
+    text = first_few(map(str, changes), most, last=", and ") or "nothing"
     if outcomes := dict.fromkeys(f'"{each.outcome}"' for each in changes if each.outcome):
         text += f", with {' and '.join(outcomes)}"
     return text

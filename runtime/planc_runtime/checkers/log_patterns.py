@@ -122,7 +122,7 @@ def _verdict(
     found = sorted(found, key=lambda line: (line.moment is None, line.moment or 0.0))
     evidence = [line.shown for line in found[:_SHOWN]]
     if len(found) > _SHOWN:
-        evidence.append(f"and {plural(len(found) - _SHOWN, 'more line')}")
+        evidence.append(f"and {plural(len(found) - _SHOWN, 'more line')}, in the logs")
     nodes = list(dict.fromkeys(line.node for line in found))
     verb = "matches" if len(found) == 1 else "match"
     text = f"{len(found):,} of {scanned} {verb}, on {', '.join(nodes)}; the first: {found[0].shown}"

@@ -166,7 +166,9 @@ def _evidence(anomaly: _Anomaly) -> list[str]:
         source = f" by {each.display_node}" if each.display_node else ""
         lines.append(f"delivered{source} at {seconds(each.invoked)} s")
     if (more := len(deliveries) - _MAX_DELIVERIES) > 0:
-        lines.append(f"and {more:,} more, until {seconds(deliveries[-1].invoked)} s")
+        lines.append(
+            f"and {more:,} more, until {seconds(deliveries[-1].invoked)} s, in history.jsonl"
+        )
     return [anomaly.text, *(f"  {line}" for line in lines)]
 
 

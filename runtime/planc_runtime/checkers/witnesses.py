@@ -5,12 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import islice
+from math import ceil
 
 from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.witness import Witness
 
 _AFFECTED = 200
+_EXAMINED = 50
+"""Finding when a write was lost takes a pass over the reads of its key."""
 _PENDING = 3.0
 """The seconds for which the effect of an operation may be pending after a later one is safe."""
 
@@ -56,7 +59,13 @@ def at_edge_of_loss(
     span, until = (first.invoked, last.invoked), min(seen, resumed + pending)
     since = last_known_good(times, chosen.invoked)
     witness = replace(witness_of(chosen, lost), span=span, since=since, until=until, is_loss=True)
-    return chosen, witness
+    losses = [(each.invoked, seen) for each in spread(lost)]
+    return chosen, replace(witness, losses=losses, lost=len(lost))
+
+
+def spread(operations: Sequence[Operation]) -> Sequence[Operation]:
+    """Return all of some operations, or as many as an account stores, evenly spaced."""
+    return operations[:: ceil(len(operations) / _EXAMINED)]
 
 
 def last_known_good(kept: Iterable[float], lost: float) -> float:

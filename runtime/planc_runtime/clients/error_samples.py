@@ -10,7 +10,7 @@ from planc_runtime.clients.exchange_text import content_of, exchange_of
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import FLOW, kind_of
 from planc_runtime.interfaces.client import Reply
-from planc_runtime.interfaces.exchange import Exchange
+from planc_runtime.interfaces.exchange import Exchange, Origin
 from planc_runtime.interfaces.reply_class import KEY_MISSING, SERVED, UNANSWERED, ReplyClass
 from planc_runtime.plan.excerpts import WIDTH, shape_of
 
@@ -32,7 +32,9 @@ class ErrorKind:
     count: int = 1
 
     def may_explain(self, failed: Operation) -> bool:
-        if failed.cluster != self.cluster:
+        if failed.cluster != self.cluster or (
+            failed.workload and self.sample.origin is Origin.PLANC
+        ):
             return False
         if failed.completed is None or failed.completed < self.first or failed.invoked > self.last:
             return False
@@ -50,14 +52,16 @@ class ErrorSamples:
     def __init__(self) -> None:
         self._kinds: dict[Hashable, ErrorKind] = {}
 
-    def add(self, client: str, operation: str, reply: Reply, now: float) -> None:
+    def add(
+        self, client: str, operation: str, reply: Reply, now: float, origin: Origin = Origin.LOAD
+    ) -> None:
         found = reply.reply_class
         # A healthy load gets many absent keys and conflicts, so their content is not compared.
         content = "" if found in _ROUTINE else content_of(reply.fields) or reply.error or ""
         cluster = reply.cluster_tag.name
-        shape = (cluster, found, reply.fields.get("status"), _shape(content[: 2 * WIDTH]))
+        shape = (origin, cluster, found, reply.fields.get("status"), _shape(content[: 2 * WIDTH]))
         if (kind := self._kinds.get((client, operation, shape))) is None:
-            sample = exchange_of(reply)
+            sample = replace(exchange_of(reply), origin=origin)
             self._keep(ErrorKind(client, operation, cluster, found, shape, sample, now, now))
         else:
             kind.count, kind.last = kind.count + 1, now
@@ -99,9 +103,13 @@ class ErrorSamples:
             else:
                 distinct[kind.shape] = replace(kind)
 
-        def rank(kind: ErrorKind) -> tuple[bool, bool, bool, int]:
+        def rank(kind: ErrorKind) -> tuple[bool, bool, bool, bool, int]:
             is_routine = kind.reply_class in _ROUTINE
-            return is_routine, kind.reply_class not in UNANSWERED, kind.last < healed, -kind.count
+            is_answered, is_own = (
+                kind.reply_class not in UNANSWERED,
+                kind.sample.origin is Origin.PLANC,
+            )
+            return is_routine, is_answered, is_own, kind.last < healed, -kind.count
 
         return [
             replace(

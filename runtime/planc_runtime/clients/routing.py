@@ -181,7 +181,8 @@ class RoutedConnection:
         reply.cluster_tag = at.cluster_tag
         reply.request = reply.request or partial(operation_text, operation, scope, at)
         if self._spec.errors is not None and not reply.succeeded:
-            self._spec.errors.add(self._spec.name, operation.name, reply, self._clock())
+            spec = self._spec
+            self._spec.errors.add(spec.name, operation.name, reply, self._clock(), spec.origin)
         return reply
 
     async def _try_nodes(

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.tls.config import TlsConfig
+from planc_runtime.interfaces.exchange import Origin
 from planc_runtime.interfaces.node import HasAddresses
 from planc_vocabulary.additions import Added
 from planc_vocabulary.cluster_tag import NO_CLUSTER, ClusterTag
@@ -291,6 +292,7 @@ class ClientSpec:
     """The counter of the logins and resent requests, which all clients of a run share."""
     errors: ErrorSamples | None = field(default=None, compare=False)
     """The sample of errors, which all clients of a run share. A step quotes its own."""
+    origin: Origin = Origin.PLANC
     refusal_wait: float = 0.0
     """Seconds for which a stream that was refused waits for the body of the refusal."""
     hang_ups: HangUps | None = field(default=None, compare=False)

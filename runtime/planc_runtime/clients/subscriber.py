@@ -19,6 +19,7 @@ from planc_runtime.clients.streams import (
     is_wanted,
 )
 from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.exchange import Origin
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 
@@ -151,7 +152,8 @@ class Subscriber:
                     Outcome.FAIL, None, error.word, endpoint.node, {**error.fields}, error_class
                 )
                 reply.request = partial(operation_text, self._operation, scope, endpoint)
-                self._spec.errors.add(self._spec.name, self._operation.name, reply, self._clock())
+                names = self._spec.name, self._operation.name
+                self._spec.errors.add(*names, reply, self._clock(), Origin.SUBSCRIBER)
         else:
             self.error, self.heard_at = None, self._clock()
             self.reachable_since = min(self.reachable_since, self.heard_at)

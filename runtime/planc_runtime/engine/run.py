@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
@@ -21,8 +22,10 @@ from planc_runtime.engine.state.failed_systems import remember_failure
 from planc_runtime.engine.summary.initial_summary import initial_summary
 from planc_runtime.errors import NotSupported
 from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.phrases import CutLists
 
 
 def run_scenario(
@@ -34,20 +37,23 @@ def run_scenario(
     """
     config = _config_of(declaration, options, test)
     decision = decide(config, repeat=test.repeat, repeats=test.repeats)
-    folders, walls = RunFolders(config.folder), []
+    folders, walls, cut = RunFolders(config.folder), [], CutLists()
     following = next(decision)
     while True:
         if following.comparison_of:
             config.show_phase(Phase.CHECK, "a comparison run without faults")
         number = folders.begin(following.run)
         summary = initial_summary(declaration, parameters, following.options, test)
-        run = run_once(following, parameters, summary)
+        with cut.collecting():
+            run = run_once(following, parameters, summary)
         walls.append(run.summary.wall)
         try:
             following = decision.send(Attempt(run.summary, run.notes, number))
         except StopIteration as end:
             outcome: Outcome = end.value
             break
+    if whole_lists := _whole_lists(cut, outcome.summary):
+        outcome = outcome.amended(whole_lists=whole_lists)
     # Most scenarios have one run, which has written its summary itself.
     if len(walls) > 1 or outcome.summary is not run.summary:
         outcome = outcome.amended(wall=sum(walls))
@@ -66,6 +72,15 @@ def _config_of(declaration: ScenarioDeclaration, options: Options, test: Test) -
     seed = first_seed(declaration, options) + test.repeat
     folder = scenario_folder(declaration.plan.key, test, options)
     return ScenarioConfig(declaration, options, seed, folder, output=folder)
+
+
+def _whole_lists(cut: CutLists, summary: ScenarioSummary) -> list[tuple[str, str]]:
+    """Return the lists that a summary cuts short. It has been masked, and they have not."""
+    if not cut.whole:
+        return []
+    text, masked = summary.model_dump_json(), SECRETS.redactor().data
+    lists = ((masked(short), masked(whole)) for short, whole in cut.whole.items())
+    return [each for each in lists if json.dumps(each[0], ensure_ascii=False)[1:-1] in text]
 
 
 def _store(outcome: Outcome, folders: RunFolders) -> None:

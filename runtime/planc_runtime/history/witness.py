@@ -21,6 +21,7 @@ class Holding(StrEnum):
     REPLACED = "replaced"
     """A later write or removal explains the answer."""
     SILENT = "silent"
+    """It gave no answer of its own at the end."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,6 +34,8 @@ class Replica:
     """Whether any of its answers lacked the write."""
     kept_it: bool = False
     """Whether it gave a right answer while another one was wrong, or returned the write later."""
+    answered_at: float | None = None
+    """The time of its last answer, if it was silent at the end."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,6 +65,10 @@ class Witness:
     last_right: Answer | None = None
     """The last right read. Without one, the acknowledgement is the last right answer."""
     replicas: list[Replica] = field(default_factory=list)
+    losses: list[tuple[float, float]] = field(default_factory=list)
+    """For the lost operations, or a sample of them: when each was sent, and when it was missed."""
+    lost: int = 0
+    """The number of all lost operations."""
     is_never_read_back: bool = False
     """Whether no read of any key returned what was written, which casts doubt on the client."""
 

@@ -4,11 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
+from enum import StrEnum
 
 from planc_runtime.errors import Inconclusive, PlancError, StepFailed
 
 EXAMPLES = 2
 """The number of examples that a failure prints."""
+
+
+class Origin(StrEnum):
+    """Who has sent a request."""
+
+    LOAD = "load"
+    SUBSCRIBER = "subscriber"
+    PLANC = "planc"
+    """A final read, a probe, or another request that the plan does not have."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,6 +37,8 @@ class Exchange:
     """True if no response arrived, or if a healthy application says no in this way."""
     output: str = field(default="", compare=False)
     """What a command wrote, if `response` has only a part of it."""
+    origin: Origin | None = None
+    """It is None for a step."""
 
 
 Quote = Callable[[], Exchange]

@@ -8,7 +8,7 @@ the dependency that points furthest back in time.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import Any
 
@@ -16,7 +16,7 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.history.witness import Witness
 from planc_runtime.report.cycle_diagram import named
 from planc_runtime.results import fault_selection
-from planc_runtime.results.account_rows import replica_rows, without_fault
+from planc_runtime.results.account_rows import losses_without_fault, replica_rows, without_fault
 from planc_runtime.results.failure_text import stories_of
 from planc_runtime.results.story import Story, StoryFault
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary, ScenarioSummary
@@ -71,6 +71,8 @@ def _account(story: Story, witness: Witness) -> list[Step]:
         note = f"{witness.call} at {witness.sent:.3f} s: {outcome}"
         first = Step(Role.ACKNOWLEDGED, "The last right answer", [right.text], _at(right.at), note)
     faults = _faults(story.faults, story.other_faults, "; ".join(story.notes))
+    if unharmed := losses_without_fault(story):
+        faults = replace(faults, note="; ".join(filter(None, (unharmed, faults.note))))
     if absence := without_fault(story, witness):
         earlier = "".join(f" {each.text} at {each.start:.3f} s" for each in story.faults[-1:])
         faults = Step(Role.NEUTRAL, "No fault was active", note=absence + earlier)
@@ -110,7 +112,7 @@ def _faults(faults: Sequence[StoryFault], others: int = 0, effect: str = "") -> 
     count = others + sum(each.count for each in faults)
     more = count - sum(each.count for each in shown)
     heading = f"planc injected {'a fault' if count == 1 else plural(count, 'fault')}"
-    note = f"and {more:,} more" if more else effect
+    note = f"and {more:,} more, in the table of faults" if more else effect
     start, end = shown[0].start, shown[-1].end
     time = f"from {start:.3f} s on" if end is None else f"from {start:.3f} to {end:.3f} s"
     return Step(Role.FAULT, heading, [each.text for each in shown], time, note)

@@ -72,9 +72,7 @@ def hits(summary: ScenarioSummary, scenario_events: ScenarioEvents) -> list[Hit]
             continue
         loaded = _loaded(scenario_events, fault.start)
         for target in fault.targets or [LINKS]:
-            lane = scenario_events.lane(target)
-            segment = lane.at(fault.start) if lane else None
-            role = segment.role if segment else LINKS if lane is None else "down"
+            role = scenario_events.role_under(fault, target) or LINKS
             role = NO_ROLE if role == UNKNOWN else role
             found.append(Hit(fault.kind, class_of(fault), role, loaded, summary.title))
     return found

@@ -93,7 +93,7 @@ def _gates(results: GateResults) -> str:
             lines += ["", f"{escape(gate.name)}:", ""]
             lines += [f"- {escape(line)}" for line in gate.details[:GATE_DETAILS]]
         if (more := len(gate.details) - GATE_DETAILS) > 0:
-            lines.append(f"- and {more} more")
+            lines.append(f"- and {more} more: see index\\.html")
     return "\n".join(lines)
 
 
@@ -168,7 +168,7 @@ def _left_out(run: RunReport) -> list[str]:
         for each in missed[:LEFT_OUT]
     ]
     more = len(missed) - LEFT_OUT
-    rows += [f"- and {more} more"] if more > 0 else []
+    rows += [f"- and {more} more: see index\\.html"] if more > 0 else []
     return ["### Did not run", "", *rows, ""] if rows else []
 
 

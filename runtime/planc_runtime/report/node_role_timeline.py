@@ -27,6 +27,7 @@ NOT_STARTED = "not started"
 RUNNING = "running"
 UNKNOWN = "unknown"
 """The role of a running node that has no roles or does not respond."""
+_STATES = (DOWN, RESTARTING, PAUSED, COMPLETED)
 
 CLASSES = {
     "node": "process", "pod": "process", "link": "network", "clock": "clock", "disk": "disk",
@@ -79,8 +80,7 @@ class Lane:
 
         A node that never had a role is simply running, and its first start does not end an outage.
         """
-        states = (DOWN, RESTARTING, PAUSED, COMPLETED, UNKNOWN)
-        has_roles = any(s.role not in states for s in self.segments)
+        has_roles = any(s.role not in (*_STATES, UNKNOWN) for s in self.segments)
         found = [
             replace(each, role=RUNNING) if each.role == UNKNOWN and not has_roles else each
             for each in self.segments
@@ -102,6 +102,21 @@ class ScenarioEvents:
 
     def lane(self, node: str | None) -> Lane | None:
         return next((lane for lane in self.lanes if lane.node == node), None)
+
+    def role_under(self, fault: FaultSummary, target: str) -> str | None:
+        """Return the role in which a fault has met a target, or None if that is no node.
+
+        A fault may wait for a leader, and then strikes at the very time of the node's new status.
+        """
+        if (lane := self.lane(target)) is None:
+            return None
+        if target in fault.leaders:
+            return "leader"
+        before = lane.at(fault.start)
+        if before is None or before.role in _STATES:
+            return DOWN if before is None else before.role
+        since = (each.role for each in lane.segments if abs(each.start - fault.start) <= ROUNDED)
+        return next((role for role in since if role not in (*_STATES, UNKNOWN)), before.role)
 
 
 def class_of(fault: FaultSummary) -> str:

@@ -12,9 +12,9 @@ from urllib.parse import quote
 from planc_runtime.history.verdict import Result
 from planc_runtime.report import (
     annotated_source,
-    metric_chart,
 )
 from planc_runtime.report.case_comparison_tables import Table, tables
+from planc_runtime.report.error_tables import ErrorTable, error_tables
 from planc_runtime.report.fault_coverage import FaultCoverage, Hit, fault_coverage, hits
 from planc_runtime.report.inline_assets import PICTURES, embedded
 from planc_runtime.report.model import WORST_FIRST, PlanReport, ScenarioReport
@@ -43,6 +43,7 @@ from planc_vocabulary.output_terms import explain_terms
 if TYPE_CHECKING:
     from planc_runtime.report import counterexample_diagram, cycle_diagram
     from planc_runtime.report.conflict_diagram import Conflict
+    from planc_runtime.report.metric_chart import Chart
 
 MAX_PICTURES = 12
 LARGEST_PICTURE = 2 * 1024 * 1024
@@ -88,8 +89,9 @@ class ScenarioView:
     stories: Sequence[ReportedStory]
     reason: Sequence[Row]
     background: Sequence[Row]
+    errors: Sequence[ErrorTable]
     proofs: Sequence[CounterexampleView]
-    charts: Sequence[metric_chart.Chart]
+    charts: Sequence[Chart]
     faults: Sequence[FaultRow]
     source: Sequence[annotated_source.Line]
     states: Mapping[str, str]
@@ -219,13 +221,14 @@ def _scenario(
         sentences=explain_verdict(summary),
         stories=stories,
         reason=reason_rows(summary),
+        errors=error_tables(summary),
         background=[] if summary.verdict is ScenarioVerdict.PASSED else background_rows(summary),
         proofs=[
             _counterexample(each, summary)
             for each in summary.expectations
             if each.evidence or each.log_lines
         ],
-        charts=metric_chart.charts(summary.expectations, summary.faults, scenario_events.length),
+        charts=_charts(summary, scenario_events.length),
         faults=[_fault_row(fault, scenario_events) for fault in summary.faults],
         source=_excerpt(folder, summary, states),
         states=states,
@@ -264,13 +267,18 @@ def _counterexample(
     return CounterexampleView(expectation, bars, graph)
 
 
+def _charts(summary: ScenarioSummary, length: float) -> Sequence[Chart]:
+    if not any("series" in each.data for each in summary.expectations):
+        return ()
+    # Imported late, because few scenarios have a metric.
+    from planc_runtime.report.metric_chart import charts
+
+    return charts(summary.expectations, summary.faults, length)
+
+
 def _fault_row(fault: FaultSummary, scenario_events: ScenarioEvents) -> FaultRow:
-    roles = []
-    for target in fault.targets:
-        lane = scenario_events.lane(target)
-        segment = lane.at(fault.start) if lane else None
-        roles.append(segment.role if segment else "")
-    known = dict.fromkeys(role for role in roles if role not in ("", UNKNOWN))
+    roles = [scenario_events.role_under(fault, target) for target in fault.targets]
+    known = dict.fromkeys(role for role in roles if role and role != UNKNOWN)
     return FaultRow(fault, class_of(fault), ", ".join(known))
 
 

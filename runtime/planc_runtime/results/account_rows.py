@@ -31,11 +31,14 @@ def account_rows(story: Story, witness: Witness, requests: Iterable[str]) -> Ite
     yield "response", _response(witness)
     if right and right.at >= witness.sent:
         yield LAST_RIGHT, right.text
-    if absence := without_fault(story, witness):
+    absence, unharmed = without_fault(story, witness), losses_without_fault(story)
+    if unharmed:
+        yield "fault", unharmed + ("" if absence else "; the one above met:")
+    if absence:
         yield "fault", absence
     yield from (("fault", fault_text(each, witness)) for each in story.faults)
     if story.other_faults:
-        yield "fault", f"and {story.other_faults:,} more in between"
+        yield "fault", f"and {story.other_faults:,} more in between, which `-v` and the report list"
     yield from (("found", each) for each in story.found)
     if witness.span and witness.span[0] < witness.span[1]:
         first, last = witness.span
@@ -67,6 +70,10 @@ def faults_in_brief(story: Story) -> str:
     named = [_with_period(each) for each in story.faults]
     if story.witness and without_fault(story, story.witness):
         return f"the symptom may need no fault; the last one before was {named[-1]}"
+    if story.is_after_faults:
+        return f"the symptom may need no fault; the last one before was {named[-1]}"
+    if unharmed := losses_without_fault(story):
+        return unharmed
     if story.other_faults:
         named.append(f"and {story.other_faults:,} more")
     return f"{'faults' if named[1:] else 'fault'}: {'; '.join(named)}" if named else ""
@@ -80,6 +87,16 @@ def without_fault(story: Story, witness: Witness) -> str:
     if is_earlier and witness.read_at is not None:
         return "none in between, so the symptom may need no fault; the last one before was:"
     return ""
+
+
+def losses_without_fault(story: Story) -> str:
+    """Say how many of several lost operations no fault can have hit, if any."""
+    witness = story.witness
+    if not (witness and witness.lost > 1 and story.faults and story.unharmed_losses):
+        return ""
+    sample = "" if len(witness.losses) == witness.lost else f"a sample of {len(witness.losses)} of "
+    count = f"{story.unharmed_losses:,} of {sample}{witness.lost:,} lost writes"
+    return f"{count} met no fault, so the failure may need none"
 
 
 def _with_period(fault: StoryFault) -> str:
@@ -118,13 +135,18 @@ def replica_rows(witness: Witness | None) -> list[Labelled]:
     rows = [(FINALLY, _extent(witness.replicas))]
     values: dict[str, list[str]] = {}
     for each in witness.replicas:
-        if each.value:
+        if each.value and each.holding is not Holding.SILENT:
             values.setdefault(each.value, []).append(each.node)
     parts = [f"{_subject(nodes, 'returns', 'return')} {value}" for value, nodes in values.items()]
     if silent := _nodes(witness.replicas, Holding.SILENT):
         parts.append(
             f"{join_words(silent)} gave no answer of {'their' if silent[1:] else 'its'} own"
         )
+    parts += (
+        f"{each.node} had returned {each.value} at {each.answered_at:.3f} s"
+        for each in witness.replicas
+        if each.value and each.answered_at is not None
+    )
     return [*rows, (FINALLY, "; ".join(parts))] if parts else rows
 
 

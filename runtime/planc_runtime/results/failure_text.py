@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Literal, NamedTuple
 
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.history.verdict import Result
-from planc_runtime.interfaces.exchange import Exchange
+from planc_runtime.interfaces.exchange import Exchange, Origin
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import in_plain_words
+from planc_runtime.results.run_remarks import WHOLE_LISTS
 from planc_runtime.results.story import WITHOUT_SERVICE, Story
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.phrases import shorten
@@ -26,6 +27,7 @@ _MIN_REPEAT = 6
 """A shorter text may occur in another one by coincidence."""
 _ACCEPT = "accept"
 """The label of the rows that users copy into a plan."""
+_AFTER_FAULTS = "none was active then, so the symptom may need no fault; before it came:"
 _SUFFIXES = {Result.INCONCLUSIVE: " [inconclusive]", Result.XFAILED: " [known bug]"}
 
 Role = Literal["heading", "detail", "command"]
@@ -143,6 +145,7 @@ def evidence_rows(story: Story) -> list[Row]:
     else:
         exchanges = (row for e in story.exchanges for row in exchange_rows(e, story.measured))
         rows = list(_race_rows(story) if story.replay else exchanges)
+        rows += [Row("fault", _AFTER_FAULTS)] if story.is_after_faults else []
         rows += (Row("fault", fault_text(each)) for each in story.faults)
         rows += (Row("found", each) for each in story.found)
     rows += (Row("log", each) for each in story.logs)
@@ -191,11 +194,13 @@ def reason_rows(summary: ScenarioSummary) -> list[Row]:
 def background_rows(summary: ScenarioSummary) -> list[Row]:
     """Return the errors of the whole run, whether or not they concern a failure."""
     examples = (example for each in failures_of(summary) for example in each.examples)
-    exchanges = list(dict.fromkeys([*examples, *summary.errors]))[: 2 * LISTED]
+    exchanges = list(dict.fromkeys([*examples, *summary.errors]))
     rows = [Row("log", each) for each in summary.logged]
     for each in exchanges:
-        rows += (*exchange_rows(each), Row("output", each.output))
-    for ended in summary.exits[-LISTED:]:
+        sender = "  (sent by planc)" if each.origin is Origin.PLANC else ""
+        shown = exchange_rows(replace(each, response=each.response + sender))
+        rows += (*shown, Row("output", each.output))
+    for ended in summary.exits:
         rows.append(Row("exit", f"{ended.node} at {ended.at:.3f} s: {ended.reason or ended.cause}"))
     notes = (*summary.describe_rollbacks(), *summary.advise_on_first_start())
     rows += (Row("note", each) for each in notes)
@@ -266,6 +271,13 @@ class _Page:
             self.add("", text, "heading")
         if verbose:
             self._everything_else(summary)
+        elif self._has_cut_list(summary):
+            self.add("note: ", WHOLE_LISTS)
+
+    def _has_cut_list(self, summary: ScenarioSummary) -> bool:
+        # Lines may be wrapped.
+        shown = " ".join(word for each in self.lines for word in each.text.split())
+        return any(" ".join(short.split()) in shown for short, _ in summary.whole_lists)
 
     def _stories(self, reported: Sequence[ReportedStory], replay: str, *, verbose: bool) -> None:
         said: set[Row] = set()
@@ -284,9 +296,18 @@ class _Page:
             self.heading(each.line, f"all evidence of `{each.text}`")
             for line in (each.measured, *each.evidence, *each.log_lines):
                 self.add("    ", line)
-        if rows := background_rows(summary):
+        from planc_runtime.results.account_rows import fault_text
+        from planc_runtime.results.fault_selection import described, disturbances
+
+        rows = background_rows(summary)
+        if any(each.story.other_faults for each in stories_of(summary)):
+            rows += (Row("fault", fault_text(described(e))) for e in disturbances(summary.faults))
+        if rows:
             self.add("", "in the whole run:", "heading")
             self.rows(rows)
+        if lists := [e for _, e in summary.whole_lists if not any(e in row.text for row in rows)]:
+            self.add("", "whole lists:", "heading")
+            self.rows(Row("list", each) for each in lists)
 
     def heading(self, location: str, text: str) -> None:
         self.add("", f"{location}{self.separator}{text}", "heading")

@@ -35,6 +35,11 @@ def overlapping(faults: Faults, start: float, end: float) -> list[FaultSummary]:
     return [each for each in faults if each.start <= end and start <= _end(each)]
 
 
+def unharmed(periods: Iterable[tuple[float, float]], faults: Faults) -> int:
+    """Count the periods in which no fault was active, nor shortly before them."""
+    return sum(not overlapping(faults, start - _NEAR, end) for start, end in periods)
+
+
 def between_answers(witness: Witness, faults: Faults) -> list[FaultSummary]:
     """Return the faults between the last right answer and the first wrong one."""
     between = overlapping(faults, witness.right_at, witness.wrong_at)

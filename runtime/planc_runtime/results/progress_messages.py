@@ -155,6 +155,8 @@ class ScenarioResult:
     failures: int = 0
     """The number of distinct failures, which an interrupted run may have too."""
     backend: str = ""
+    whole_lists: Sequence[str] = ()
+    """The lists that its `remarks` cut short, with all their entries."""
 
     @classmethod
     def of(cls, node_id: str, summary: ScenarioSummary, folder: str) -> ScenarioResult:
@@ -190,6 +192,11 @@ class ScenarioResult:
             ),
             failures=summary.failure_count,
             backend=summary.backend,
+            whole_lists=tuple(
+                whole
+                for short, whole in summary.whole_lists
+                if any(short in each for each in remarks)
+            ),
         )
 
     @property

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Sequence
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_vocabulary.phrases import first_few
 
+WHOLE_LISTS = "`-v` and the report have the rest of each list that ends with a count"
 _MAX_PLACES = 4
 _FIGURE = re.compile(r"(?<!\S)\d[\d,.]*")
 
@@ -17,7 +18,10 @@ def notable_remarks(outcome: ScenarioResult) -> list[str]:
 
 
 def once_each(
-    outcomes: Sequence[ScenarioResult], texts_of: Callable[[ScenarioResult], Iterable[str]]
+    outcomes: Sequence[ScenarioResult],
+    texts_of: Callable[[ScenarioResult], Iterable[str]],
+    *,
+    is_whole: bool = False,
 ) -> list[str]:
     """Return the first line of each text with its scenarios.
 
@@ -31,15 +35,17 @@ def once_each(
             if first_runs.setdefault(subject, outcome) is outcome:
                 sources.setdefault(text, []).append(outcome)
     total = _count(outcomes)
-    return [text + _places(found, total) for text, found in sources.items()]
+    return [text + _places(found, total, is_whole=is_whole) for text, found in sources.items()]
 
 
 def _count(outcomes: Sequence[ScenarioResult]) -> int:
     return len({(each.plan, each.case) for each in outcomes})
 
 
-def _places(found: Sequence[ScenarioResult], total: int) -> str:
+def _places(found: Sequence[ScenarioResult], total: int, *, is_whole: bool) -> str:
     if _count(found) == total:
         return " (in every scenario)" if total > 1 else ""
     lines = list(dict.fromkeys(each.line for each in found))
-    return f" (in {first_few(lines, _MAX_PLACES)})"
+    if is_whole or len(lines) <= _MAX_PLACES + 1:
+        return f" (in {', '.join(lines)})"
+    return f" (in {first_few(lines, _MAX_PLACES)}, which `-v` lists)"

@@ -51,6 +51,10 @@ class Story(Record):
     faults: list[StoryFault] = Field(default_factory=list)
     other_faults: int = 0
     """The number of further faults between the last right answer and the first wrong one."""
+    unharmed_losses: int = 0
+    """The number of the witness's `losses` in whose period no fault was active."""
+    is_after_faults: bool = False
+    """True if the failure has a period, and `faults` had all ended well before it."""
     found: list[str] = Field(default_factory=list)
     logs: list[str] = Field(default_factory=list)
     notes: list[str] = Field(default_factory=list)

@@ -32,7 +32,6 @@ from planc_vocabulary.result_kinds import (
 )
 
 _OUTCOMES = {"ok": "acknowledged", "fail": "refused", "unknown": "outcome unknown"}
-_ROLLBACKS = 3
 _LONG = 80
 """A line of evidence that repeats so many characters of the response adds nothing to it."""
 
@@ -65,7 +64,9 @@ def story_of(
         if witness
         else [*_evidence(failure), *failure.data.get(ROLE_READINGS, ())],
         other_faults=sum(each not in chosen for each in between),
-        notes=rollbacks[:_ROLLBACKS],
+        unharmed_losses=fault_selection.unharmed(witness.losses, faults) if witness else 0,
+        is_after_faults=not witness and _is_after(failure, chosen),
+        notes=rollbacks,
     )
 
 
@@ -83,6 +84,12 @@ def _faults(
     if FAULTS_SINCE in failure.data:
         faults = fault_selection.overlapping(faults, failure.data[FAULTS_SINCE], inf)
     return fault_selection.preceding(faults, inf if failure.at is None else failure.at)
+
+
+def _is_after(failure: ExpectationSummary, faults: Sequence[FaultSummary]) -> bool:
+    # An exit or a lasting outage is what a fault leaves behind, however late it shows.
+    period = period_of(failure) if failure.kind is ResultKind.CHECK else None
+    return bool(faults and period and fault_selection.unharmed([period], faults))
 
 
 def period_of(failure: ExpectationSummary) -> tuple[float, float] | None:
@@ -138,7 +145,10 @@ def _evidence(failure: ExpectationSummary) -> list[str]:
     if failure.result is Result.INCONCLUSIVE:
         lines = list(dict.fromkeys(lines))
     if (omitted := len(lines) - EVIDENCE_LINES) > 1:
-        lines = [*lines[:EVIDENCE_LINES], f"... {omitted:,} more lines are in the report"]
+        lines = [
+            *lines[:EVIDENCE_LINES],
+            f"... {omitted:,} more lines are in the report",
+        ]
     return [line for line in lines if not failure.measured.endswith(line.strip())]
 
 

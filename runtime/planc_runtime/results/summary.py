@@ -38,7 +38,6 @@ WITHIN_BUDGET = "the run stays within its budget"
 """The text of the implicit expectation that a livelock or a message storm violates."""
 NO_UNEXPECTED_EXIT = NO_EXIT.name
 """The implicit expectation of every scenario. Stored results identify it by this text."""
-_ROLLBACKS = 5
 
 
 class ScenarioVerdict(StrEnum):
@@ -163,11 +162,13 @@ class FaultSummary(Record):
         """The fault with its nodes, or its statement if it was not applied."""
         return self.applied or self.name
 
-    def describe_rollback(self) -> list[str]:
+    def describe_rollback(self, *, is_whole: bool = False) -> list[str]:
         """Return one sentence for each node on which a power cut undid changes."""
         return [
             f"{self.line}: the power cut of {node} at {self.start:.3f} s rolled back "
-            + describe_changes([each for each in self.rolled_back if each.node == node])
+            + describe_changes(
+                [each for each in self.rolled_back if each.node == node], is_whole=is_whole
+            )
             for node in dict.fromkeys(each.node for each in self.rolled_back)
         ]
 
@@ -201,6 +202,8 @@ class WorkloadSummary(Record):
     ok: int = 0
     fail: int = 0
     unknown: int = 0
+    unsent: int = 0
+    """Those of `fail` that were never sent, because no client was free."""
     send_lag_p99: float | None = None
     """The 99th percentile of the seconds between the intended and the actual start."""
 
@@ -371,6 +374,8 @@ class ScenarioSummary(Record):
     """The remarks of the type `Routine`, which JSON cannot tell from other strings."""
     old_programs: list[str] = Field(default_factory=list)
     """The remarks on programs that are older than their source."""
+    whole_lists: list[tuple[str, str]] = Field(default_factory=list)
+    """Each list that a text of this summary cuts short, and the same list with all entries."""
     seed_search: str = ""
     """The seeds that were tried, if the plan's seed is from an earlier simulator."""
     statements: list[StatementSummary] = Field(default_factory=list)
@@ -399,8 +404,8 @@ class ScenarioSummary(Record):
         return isinstance(remark, Routine) or remark in self.routine_remarks
 
     def describe_rollbacks(self) -> list[str]:
-        """Return what the last power cuts rolled back. The report lists all of them."""
-        return [line for fault in self.faults for line in fault.describe_rollback()][-_ROLLBACKS:]
+        """Return all that the power cuts rolled back."""
+        return [line for fault in self.faults for line in fault.describe_rollback(is_whole=True)]
 
     def advise_on_first_start(self) -> list[str]:
         """Say how to get past the files of the first start, unless a loss is already visible."""

@@ -84,7 +84,7 @@ def test_many_lines_are_counted_and_twenty_shown(tmp_path: Path) -> None:
     verdict = no_line_matches("panic", [many])
     assert verdict.data["count"] == 100
     assert len(verdict.evidence) == 21
-    assert verdict.evidence[-1] == "and 80 more lines"
+    assert verdict.evidence[-1] == "and 80 more lines, in the logs"
 
 
 def test_of_a_long_line_the_part_that_matches_is_shown(tmp_path: Path) -> None:

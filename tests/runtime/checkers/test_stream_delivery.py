@@ -106,5 +106,5 @@ def test_a_duplicate_is_stated_once_with_its_first_deliveries() -> None:
         "  delivered at 2.050 s",
         "  delivered at 3.000 s",
         "  delivered at 4.000 s",
-        "  and 2 more, until 6.000 s",
+        "  and 2 more, until 6.000 s, in history.jsonl",
     ]

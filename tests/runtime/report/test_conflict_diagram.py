@@ -54,7 +54,10 @@ def test_further_faults_are_counted() -> None:
 
     _, faults, _ = steps(failure(CASES["stale read"], *crashes))
 
-    assert (faults.heading, faults.note) == ("planc injected 40 faults", "and 39 more")
+    assert (faults.heading, faults.note) == (
+        "planc injected 40 faults",
+        "and 39 more, in the table of faults",
+    )
 
 
 def test_a_fault_that_had_ended_is_not_blamed() -> None:

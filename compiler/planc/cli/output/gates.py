@@ -17,7 +17,7 @@ _STYLES = {
 _MAX_DETAILS = 8
 
 
-def show_gates(console: Console, results: GateResults) -> None:
+def show_gates(console: Console, results: GateResults, *, verbose: bool = False) -> None:
     from rich.text import Text
 
     if not results.gates:
@@ -31,7 +31,8 @@ def show_gates(console: Console, results: GateResults) -> None:
         line = Text(f"  {gate.verdict.label:<13}", _STYLES[gate.verdict])
         line.append(f"{gate.name:<{width}}  {gate.measured}; wanted {gate.wanted}", "default")
         console.print(line, soft_wrap=True)
-        for each in gate.details[:_MAX_DETAILS]:
+        is_whole = verbose or len(gate.details) <= _MAX_DETAILS + 1
+        for each in gate.details if is_whole else gate.details[:_MAX_DETAILS]:
             console.print(Text(f"    {each}"), soft_wrap=True)
-        if len(gate.details) > _MAX_DETAILS:
-            console.print(f"    and {len(gate.details) - _MAX_DETAILS} more")
+        if not is_whole:
+            console.print(f"    and {len(gate.details) - _MAX_DETAILS} more, which `-v` lists")

@@ -14,7 +14,7 @@ from planc.execution.runner.flake_rates import by_scenario
 from planc.execution.runner.result import RunProgress
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.progress_messages import CheckFailed, ScenarioResult
-from planc_runtime.results.run_remarks import notable_remarks, once_each
+from planc_runtime.results.run_remarks import WHOLE_LISTS, notable_remarks, once_each
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.output_terms import explain_terms
 
@@ -104,7 +104,7 @@ class Transcript:
                 self.add(outcome)
         for runs in by_scenario(outcomes).values():
             self._finish_scenario(runs)
-        notes = once_each(outcomes, self._notes_of)
+        notes = once_each(outcomes, self._notes_of, is_whole=self.verbose)
         texts = (text for e in outcomes for text in (e.verdict, e.because, *e.remarks))
         terms = explain_terms(texts) if self.verbose else []
         self._leave_gap()
@@ -131,6 +131,10 @@ class Transcript:
 
     def _notes_of(self, outcome: ScenarioResult) -> list[str]:
         remarks = notable_remarks(outcome)
+        if self.verbose:
+            remarks += (f"the whole list is {each}" for each in outcome.whole_lists)
+        elif remarks and outcome.whole_lists:
+            remarks.append(WHOLE_LISTS)
         if self._repeats:
             # Skips and discarded runs follow the flake rates, with their counts and seeds.
             return [f"note: {each}" for each in remarks if each not in outcome.discarded_runs]

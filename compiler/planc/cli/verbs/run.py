@@ -334,7 +334,7 @@ class _Run:
         else:
             for line in shrink_hints(result.outcomes, self.reports.folder):
                 print(line)
-        show_gates(rich_console(width=text_width()), gates)
+        show_gates(rich_console(width=text_width()), gates, verbose=options.verbose)
         status = exit_status(config, gates.gates, inputs, status)
         if options.shard and status == SKIPPED:
             status = CLEAN
@@ -383,7 +383,7 @@ class _Run:
         status = self.show(result)
         if differences is not None:
             verdicts.show_differences(differences, len(result.outcomes))
-        show_gates(rich_console(width=text_width()), gates)
+        show_gates(rich_console(width=text_width()), gates, verbose=self.options.verbose)
         status = FINDINGS if differences else exit_status(config, gates.gates, inputs, status)
         further = ["the two runs differ"] if differences else []
         return show_exit_reason(status, self.reports.folder, gates, result, further)
@@ -400,7 +400,7 @@ class _Run:
         gates, inputs = self._check_gates((), config)
         self.reports.render(gates)
         self._record_job(None)
-        show_gates(rich_console(width=text_width()), gates)
+        show_gates(rich_console(width=text_width()), gates, verbose=self.options.verbose)
         status = exit_status(config, gates.gates, inputs, CLEAN)
         return show_exit_reason(status, self.reports.folder, gates)
 

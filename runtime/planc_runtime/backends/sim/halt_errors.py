@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 from planc_host.platform_support import ON_LOCAL
 from planc_runtime.backends.sim.package_sharing_policy import is_installed
 from planc_runtime.errors import Inconclusive
+from planc_vocabulary.phrases import first_few
 
 if TYPE_CHECKING:
     from asyncio import Task
@@ -47,12 +48,10 @@ class Deadlock(Inconclusive):
 
     def __init__(self, now: float, tasks: Iterable[Task[Any]]) -> None:
         waiting = [describe(task) for task in tasks]
-        lines = waiting[:_MAX_SHOWN]
-        if len(waiting) > _MAX_SHOWN:
-            lines.append(f"... and {len(waiting) - _MAX_SHOWN} more")
+        lines = first_few(waiting, _MAX_SHOWN, separator="\n  ", last="\n  ... and ")
         super().__init__(
             f"the simulation is deadlocked at {now:.6f} s: nothing is scheduled and "
-            f"{len(waiting)} tasks wait\n" + "\n".join(f"  {line}" for line in lines),
+            f"{len(waiting)} tasks wait\n  {lines}",
             help="a task waits for an event, a queue or a reply that will never arrive; give "
             "the wait a timeout",
         )

@@ -12,7 +12,7 @@ from planc_runtime.checkers.message_history_extraction import TAKES, channels
 from planc_runtime.checkers.operation_formatting import action, describe
 from planc_runtime.checkers.realtime_order import completion, invocation, precedes
 from planc_runtime.checkers.single_steps import as_single_steps
-from planc_runtime.checkers.witnesses import at_edge_of_loss, last_known_good, witness_of
+from planc_runtime.checkers.witnesses import at_edge_of_loss, last_known_good, spread, witness_of
 from planc_runtime.history import History, Operation, Verdict
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.witness import Answer, Witness
@@ -121,15 +121,24 @@ def _of_lasting_loss(keys: Sequence[ExpectedData], proof: Collection[int | None]
     seen = min(each.read.invoked for each in onsets)
     harmed = [each for each, _ in lost.values()]
     edge, witness = at_edge_of_loss(harmed, intact, seen, pending=0)
+    losses = [_period(write, by_key[id(lost[id(write)][1].data)]) for write in spread(harmed)]
+    witness = replace(witness, losses=losses)
     if seen_early := [each for each in onsets if each.read.f != "final_read"]:
         first = min(seen_early, key=lambda each: completion(each.read))
         write = _at_edge(first)
         # A node may have stopped taking writes well before the first one that a client missed.
         earliest = min(edge, write, key=invocation)
-        return _account(keys, first.data, write, first.read, witness_of(write, harmed), earliest)
+        witness = replace(witness_of(write, harmed), losses=losses, lost=len(harmed))
+        return _account(keys, first.data, write, first.read, witness, earliest)
     # All final reads see the same state, so their order says nothing about the order of the losses.
     data = lost[id(edge)][1].data
     return _account(keys, data, edge, _first_wrong(data, edge, by_key[id(data)]), witness)
+
+
+def _period(write: Operation, misses: Sequence[_Miss]) -> tuple[float, float]:
+    """Return the time in which a write was lost."""
+    wrong = _first_wrong(misses[0].data, write, misses)
+    return write.invoked, wrong.completed or wrong.invoked
 
 
 def _at_edge(miss: _Miss) -> Operation:

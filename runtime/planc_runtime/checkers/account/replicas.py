@@ -33,20 +33,25 @@ def replicas_of(
     if first and not any(data.lacks(each, write) for each in first):
         data.require(write, first[0])
     wrong_until = max((each.invoked for each in reads if data.lacks(each, write)), default=since)
-    replicas = []
+    # An answer is old if a write has followed it, or a read of a client before the final reads.
+    of_clients = [each for each in data.reads if each.f != "final_read"]
+    later = [*data.attempts, *(of_clients if len(of_clients) < len(data.reads) else ())]
+    busy_until, replicas = max(each.invoked for each in later), []
     for node in nodes:
         own = [each for each in reads if each.display_node == node]
         if not own:
             replicas.append(Replica(node, Holding.SILENT))
             continue
+        is_final = own[-1].invoked >= busy_until
         right = [each for each in own if not data.lacks(each, write)]
         replicas.append(
             Replica(
                 node,
-                _holding(data, own[-1], write),
+                _holding(data, own[-1], write) if is_final else Holding.SILENT,
                 data.value(own[-1]),
                 was_wrong=len(right) < len(own),
                 kept_it=any(data.shows(e, write) or e.invoked < wrong_until for e in right),
+                answered_at=None if is_final else own[-1].invoked,
             )
         )
     return replicas

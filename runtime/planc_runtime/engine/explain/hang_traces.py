@@ -89,7 +89,7 @@ def grouped_stack_traces(traces: Sequence[StackTrace], tree: SourceTree) -> Iter
         yield f"{threads} ({state}):" if state else f"{threads}:"
         yield from (f"  {e.file}:{e.line or '?'}  {e.function}" for e in frames[:_SHOWN_FRAMES])
     if len(groups) > _SHOWN_TRACES:
-        yield f"... and {len(groups) - _SHOWN_TRACES:,} more"
+        yield f"... and {len(groups) - _SHOWN_TRACES:,} more, which are in the log"
 
 
 def _without_scheduler(frames: tuple[Frame, ...]) -> tuple[Frame, ...]:

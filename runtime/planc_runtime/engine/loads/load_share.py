@@ -18,6 +18,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.history import History
 from planc_runtime.interfaces.client import Connection
+from planc_runtime.interfaces.exchange import Origin
 from planc_runtime.workloads.drive import AS_DECLARED, Sender, drive
 from planc_runtime.workloads.fault_state import FaultReader
 from planc_runtime.workloads.load_client import LoadContext, LoadStats
@@ -93,7 +94,7 @@ class LoadShare:
             homing = Homing(self.recoveries.counts, self.recoveries.retries)
             self._homings.append(homing)
         return connect(
-            member.client,
+            replace(member.client, origin=Origin.LOAD),
             self.endpoints,
             clock=clock,
             rng=rng,
