@@ -59,6 +59,8 @@ _COUNT_ENDS = re.compile(r"[ \t]*(?:times[ \t]*\{|[+*/.]|-[ \t])")
 """What distinguishes `repeat until times { }`, with a variable named `until`, from a condition."""
 _VALUE_FOLLOWS = re.compile(r"[ \t]*=(?!=)")
 """What distinguishes the name of an argument, as in `f(all = true)`, from a keyword."""
+_SELECTION_FOLLOWS = re.compile(r"[ \t]+(?!(?:for|if|in|and|or|not|else)\b)\w")
+"""What distinguishes `each of` and `zone east of` from items named `each` and `zone`."""
 _AFFIX = re.compile(_PATTERNS["AFFIX"])
 _VALUE_CONTINUES = re.compile(r"[(\[]|[ \t]*-")
 """What distinguishes `reached[0]` and `exec - 1`, with variables of these names, from a string."""
@@ -225,6 +227,8 @@ class Lexer:
         """Return whether a keyword is a name here, which the text after it decides."""
         if self.kind in ("LPAR", "COMMA") and _VALUE_FOLLOWS.match(self.text, end):
             return bool(self.brackets) and self.brackets[-1][0] == "LPAR"
+        if kind in ("EACH", "ZONE") and {"EACH", "ZONE"} <= row.keys():
+            return not _SELECTION_FOLLOWS.match(self.text, end)
         if kind in ("STEPS", "AFTER") and self.kind in ("_NL", "LBRACE") and "TOGETHER" in row:
             return not _OPERAND_FOLLOWS.match(self.text, end)
         if kind in ("EXEC", "REACHED"):
