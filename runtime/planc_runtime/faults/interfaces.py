@@ -109,7 +109,7 @@ class FaultTopology(Protocol):
 class Values(Protocol):
     """See `ValueTaker`."""
 
-    async def items(self, values: Any) -> Sequence[Any]: ...
+    async def items(self, values: Any, location: SourceLocation | None) -> Sequence[Any]: ...
 
     async def arguments(
         self, given: Sequence[Any], location: SourceLocation | None

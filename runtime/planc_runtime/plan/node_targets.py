@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from numbers import Number
+from decimal import Decimal
 from typing import Any
 
 from planc_runtime.plan.ambiguous_names import AMBIGUOUS_NAMES
@@ -256,8 +256,8 @@ class AnyOf(Expr):
     def size(self, population: Iterable[NodeView], scope: Scope) -> tuple[int, bool]:
         """Return how many nodes it asks for, and whether that is a share of them."""
         count: Any = value_of(self.count, scope)
-        if isinstance(count, Number) and not isinstance(count, bool):
-            amount = float(count)  # type: ignore[arg-type]
+        if isinstance(count, int | float | Decimal) and not isinstance(count, bool):
+            amount = float(count)
             may_be_share = self.is_share or (self.is_share is None and type(count) is not int)
             if may_be_share and 0 < amount <= 1:
                 members = sum(not node.spare or node.running for node in population)

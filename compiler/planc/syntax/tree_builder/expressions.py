@@ -315,6 +315,18 @@ class Expressions(BuilderBase):
         return n.AnyOf(span, count, population)
 
     def targets(self, span: Span, children: Children) -> Any:
+        for at, target in enumerate(children):
+            written = self.source.text[target.span.start : target.span.end]
+            if isinstance(target, n.Binary) and (name := written.replace("-", "_")).isidentifier():
+                self.report(
+                    "PLC0128",
+                    target.span,
+                    "a name cannot contain a hyphen",
+                    label="not one name",
+                    help=f"the Compose service `{written}` is `{name}` in a plan; to subtract "
+                    "nodes, put spaces around `-`",
+                )
+                children[at] = n.Name(target.span, name)
         return children[0] if len(children) == 1 else n.ListLiteral(span, tuple(children))
 
     def zone_of(self, span: Span, children: Children) -> n.ZoneOf:

@@ -262,9 +262,11 @@ class Canonicalizer:
         return (*form, ("set", env.get(part.name))) if part.is_update else form
 
     def inlined(self, bind: m.Bind) -> Form | None:
-        """Return the value of a local name if it is a constant."""
+        """Return the value of a local name if it is a constant, or always the same nodes."""
         match bind.value:
             case m.Constant() | m.Reference(known=True) if not bind.is_mutable:
+                return self.of(bind.value, {})
+            case m.ListOf() | m.Apply() if not bind.is_mutable and _are_fixed_nodes(bind.value):
                 return self.of(bind.value, {})
         return None
 
@@ -501,6 +503,15 @@ def similarity(old: Form, new: Form) -> float:
 
     a, b = Counter(leaves(old)), Counter(leaves(new))
     return 2 * (a & b).total() / max(1, a.total() + b.total())
+
+
+def _are_fixed_nodes(value: m.Expression) -> bool:
+    match value:
+        case m.ListOf(items=parts) | m.Apply(function="joined" | "leaving_out", arguments=parts):
+            return value.type == "nodes" and all(map(_are_fixed_nodes, parts))
+        case m.Reference(means="cluster") | m.NodeReference():
+            return True
+    return False
 
 
 def members_of(nodes: Form) -> tuple[Form, ...]:

@@ -169,6 +169,11 @@ def _is_part(part: Form, whole: Form) -> bool:
             return True
         case ("apply", "leaving_out", _, (_, kept)), _ if _is_part(kept, whole):
             return True
+        case ("Comprehension", ((among, tests),), (None, ("item", _)) as item), _:
+            match whole:
+                case ("Comprehension", ((of, fewer),), same) if same == item:
+                    return _is_part(among, of) and set(fewer) <= set(tests)
+            return _is_part(among, whole)
     return not Counter(members_of(part)) - Counter(members_of(whole))
 
 

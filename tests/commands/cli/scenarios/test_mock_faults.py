@@ -130,4 +130,4 @@ def test_a_fault_that_needs_a_node_never_passes_on_a_mock(project, capsys):
     assert "a mock can be crashed" in "".join(capsys.readouterr())
 
     [result] = ran(project, plan({"s": "for t in [bank] { skew t by 1s }; expect web.n1.running"}))
-    assert result.verdict == "inconclusive"
+    assert result.verdict == "error"
