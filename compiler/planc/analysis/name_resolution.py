@@ -339,6 +339,8 @@ class NameResolver:
         match target:
             case m.NodeReference():
                 return self.service_of(target)
+            case m.Comprehension(item=item, type="nodes"):
+                return self.services(item)
             case m.Apply(arguments=(*_, nodes), type="nodes") | m.Element(value=nodes):
                 return self.services(nodes) if target.type == "nodes" else []
         cluster = self.cluster(target)

@@ -117,7 +117,7 @@ def evaluate(expression, names):
         ):
             return quantified(word, each.item, rounds(each.loops, names))
         case n.Comprehension(item=item, loops=loops, key=None):
-            return [evaluate(item, each) for each in rounds(loops, names)]
+            return flat([evaluate(item, each) for each in rounds(loops, names)])
         case n.Comprehension(item=item, loops=loops, key=key):
             return {evaluate(key, each): evaluate(item, each) for each in rounds(loops, names)}
         case n.Slice(value=whole, start=start, stop=stop, step=step):
