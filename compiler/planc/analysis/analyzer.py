@@ -44,7 +44,7 @@ from planc.analysis.sql_interleaving_resolver import schedule
 from planc.analysis.state_machine_resolver import machine
 from planc.analysis.statement_placement_rules import shared_context
 from planc.analysis.statement_resolver import StatementResolver
-from planc.analysis.symbol_tables import Declared, FileSymbols, Symbol
+from planc.analysis.symbol_tables import OWN_NODES_HELP, Declared, FileSymbols, Symbol
 from planc.analysis.used_stack import report_different_options
 from planc.analysis.workload_resolver import workload
 from planc.diagnostics import Severity
@@ -195,12 +195,23 @@ class Analyzer:
         for symbol in symbols.own():
             _ = symbol.model
         for symbol in symbols.extension_services:
-            _ = symbol.model
+            self.check_extension_cycle(symbol)
         if file.path not in self.checked and self.is_error_free(file):
             self.checked.add(file.path)
             own = [symbol.key for symbol in symbols.own()]
             check_declarations(self.problems, file.path, own, self.resolver.names.model)
             check_serial_rounds(self.problems, file.tree)
+
+    def check_extension_cycle(self, extension: Symbol) -> None:
+        """Report a `let` that an extension uses, but that needs the extended cluster itself."""
+        for part in m.walk(extension.model):
+            if isinstance(part, m.Reference) and part.means == "let" and not part.known:
+                needed = dependencies_of([part.key], self.registry)
+                if any(each.key == extension.key for each in needed):
+                    message = f"`{part.name}` needs `{extension.name}`, which this line declares"
+                    self.problems.report(
+                        "endless-declaration", part.span, message, help=OWN_NODES_HELP
+                    )
 
     def is_error_free(self, file: SourceTree) -> bool:
         """Return whether a file and its libraries are free of errors so far."""
@@ -326,8 +337,8 @@ class Analyzer:
             tags=tuple(name.id for name in body.ids("tags")),
             severity=severity(self.resolver, body) or "medium",
             about=self.resolver.plain(about, "`about`") if about else "",
-            seed=seed(self.resolver, body),
-            simulator=simulator(self.resolver, body),
+            seed=seed(self.resolver, body, Scope(symbols)),
+            simulator=simulator(self.resolver, body, Scope(symbols)),
             stress=stress(self.resolver, body),
             allows=resolve_suppressions(self.resolver, allows),
             uses=tuple(sorted(each.path for each in file.reach() if each is not file)),

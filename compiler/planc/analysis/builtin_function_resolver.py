@@ -355,7 +355,11 @@ class FunctionResolver:
                     "not-nodes", item.span, f"{describe_type(item.type)} is not a node"
                 )
             return self.selector(node.span, "group", *resolved.items)
-        if not fits(resolved.type, "nodes"):
+        named = self.resolver.folded(resolved) if resolved.type == "list" else None
+        items = named.items if isinstance(named, m.ListOf) else ()
+        # A list may hold the names of nodes.
+        has_others = any(not fits(each.type, "nodes") and each.type != "text" for each in items)
+        if has_others or not fits(resolved.type, "nodes"):
             self.problems.report(
                 "not-nodes",
                 node.span,

@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from planc import model as m
 from planc.analysis.command_resolver import command
+from planc.analysis.constant_folding import known, value_of
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.form_resolver import with_form
 from planc.analysis.hidden_field_checks import FieldScope
@@ -191,9 +192,8 @@ class CallResolver:
         if node is None:
             return None
         resolved_origin = self.resolver.analyse(node, scope)
-        misnamed = isinstance(resolved_origin, m.Constant) and not HOST_NAME.fullmatch(
-            str(resolved_origin.value)
-        )
+        value = self.resolver.folded(resolved_origin)
+        misnamed = known(value) and not HOST_NAME.fullmatch(str(value_of(value)))
         if misnamed or resolved_origin.type not in ("text", "nodes", "cluster", "any"):
             self.problems.report(
                 "wrong-type", node.span, "this is not a valid origin for a call", help=HOST_HELP
@@ -256,7 +256,7 @@ class CallResolver:
             method=self.method(node, scope),
             url=self.url(node.url, scope),
             headers=self.headers(node.headers, scope),
-            json_body=resolver.analyse(node.json, scope) if node.json else None,
+            json_body=resolver.json(node.json, scope) if node.json else None,
             body=resolver.inserted(node.body, scope) if node.body else None,
             timeout=timeout,
             port=node.port.id if node.port else None,

@@ -40,7 +40,7 @@ def _send(client: SettingsBlock, step: n.DialogueSend, scope: Scope) -> m.Dialog
         every = resolver.number(step.every, scope, "duration", "the interval", positive=True)
     return m.DialogueStep(
         span=step.span,
-        json_body=resolver.analyse(step.json, scope) if step.json else None,
+        json_body=resolver.json(step.json, scope) if step.json else None,
         body=resolver.inserted(step.body, scope) if step.body else None,
         when=when,
         every=every,

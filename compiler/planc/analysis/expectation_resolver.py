@@ -10,6 +10,7 @@ from planc.analysis.call_resolver import CallResolver
 from planc.analysis.constant_folding import number_of
 from planc.analysis.cross_service_resolver import CrossServiceResolver
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.generator_source_resolver import resolve_schema
 from planc.analysis.operator_type_rules import check_pattern
 from planc.analysis.scope import Scope
 from planc.analysis.type_compatibility import COMPUTABLE, describe_type, fits, unit_help
@@ -43,7 +44,7 @@ class ExpectationResolver:
                 return m.ExpectSchema(
                     span=node.span,
                     value=self.resolver.analyse(value, scope),
-                    json_schema=self.resolver.analyse(schema, scope),
+                    json_schema=resolve_schema(self.resolver, schema, scope),
                 )
             case n.ExpectLevelsOff():
                 return self.levels_off(node, scope)

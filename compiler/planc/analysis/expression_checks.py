@@ -195,6 +195,23 @@ class ExpressionChecks(ABC):
         )
         return self.placeholder(node.span)
 
+    def json(self, node: n.Expr, scope: Scope) -> m.Expression:
+        """Resolve a value that is sent as JSON, which has no form for nodes or for a range."""
+        value = self.analyse(node, scope)
+        pending = [value]
+        while pending:
+            part = pending.pop()
+            known = self.folded(part) if isinstance(part, m.Reference) and part.key else part
+            if isinstance(known, m.ListOf):
+                pending += known.items
+            elif isinstance(known, m.RecordOf):
+                pending += [each for _, each in known.fields]
+            elif known.type in ("nodes", "cluster") or _is_range(known, scope):
+                message = "nodes and ranges cannot be sent as JSON"
+                help = "send a field such as `n1.name`, or a list of numbers"
+                self.problems.report("wrong-type", part.span, message, help=help)
+        return value
+
     def plain(self, node: n.Expr, what: str) -> str:
         """Return a string literal that must not contain interpolations."""
         if isinstance(node, n.Text):
@@ -216,7 +233,7 @@ def _is_range(value: m.Expression, scope: Scope) -> bool:
         case m.Conditional():
             return _is_range(value.then, scope) or _is_range(value.otherwise, scope)
         case m.Reference(key="") if local := scope.find(value.name):
-            return local.is_range
+            return local.is_range or isinstance(local.value, m.Spread)
     return isinstance(value, m.Interval | m.Spread)
 
 

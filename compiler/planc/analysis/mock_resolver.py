@@ -205,7 +205,7 @@ def _reply(resolver: ExpressionResolver, reply: n.MockReply, scope: Scope) -> m.
         span=reply.span,
         probability=resolver.number(chance, scope, "percent", "a probability") if chance else None,
         status=_status(resolver, reply.status, scope),
-        json_body=resolver.analyse(reply.json, scope) if reply.json else None,
+        json_body=resolver.json(reply.json, scope) if reply.json else None,
         text=resolver.inserted(reply.text, scope) if reply.text else None,
         headers=CallResolver(resolver).headers(reply.headers, scope),
         after=resolver.amount(after, scope, "duration", "the delay", least=0, is_drawn=True)

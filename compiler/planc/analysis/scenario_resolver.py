@@ -108,8 +108,8 @@ class _ScenarioResolver:
             tags=tuple(name.id for name in self.body.ids("tags")),
             severity=severity(self.resolver, self.body),
             timeout=self.timeout(),
-            seed=seed(self.resolver, self.body),
-            simulator=simulator(self.resolver, self.body),
+            seed=seed(self.resolver, self.body, self.scope),
+            simulator=simulator(self.resolver, self.body, self.scope),
             stress=stress(self.resolver, self.body),
             only_on=tuple(name.id for name, _ in self.backends("only on")),
             skip_on=tuple((name.id, reason) for name, reason in self.backends("skip on")),
@@ -302,26 +302,26 @@ def severity(resolver: ExpressionResolver, body: SettingsBlock) -> str | None:
     return node.id
 
 
-def seed(resolver: ExpressionResolver, body: SettingsBlock) -> int | None:
+def seed(resolver: ExpressionResolver, body: SettingsBlock, scope: Scope) -> int | None:
     """Read `seed 7`."""
     node = body.setting("seed")
-    if not isinstance(node, n.Number):
+    if node is None or (value := resolver.constant(node, scope, "number", "a seed")) is None:
         return None
-    if not isinstance(node.value, int) or not 0 <= node.value < 2**63:
+    if not isinstance(value, int) or not 0 <= value < 2**63:
         resolver.problems.report(
             "bad-seed", node.span, "a seed must be a whole number from 0 to 2^63 - 1"
         )
         return None
-    return node.value
+    return value
 
 
-def simulator(resolver: ExpressionResolver, body: SettingsBlock) -> int | None:
+def simulator(resolver: ExpressionResolver, body: SettingsBlock, scope: Scope) -> int | None:
     """Read `simulator 2`."""
     node = body.setting("simulator")
-    if node is None:
+    if node is None or (value := resolver.constant(node, scope, "number", "the version")) is None:
         return None
-    if isinstance(node, n.Number) and isinstance(node.value, int) and node.value in VERSIONS:
-        return node.value
+    if isinstance(value, int) and value in VERSIONS:
+        return value
     resolver.problems.report(
         "bad-simulator",
         node.span,

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from planc import model as m
 from planc.analysis.preflight.finding_collector import Findings
 from planc.analysis.preflight.node_sets import Nodes
@@ -21,7 +23,8 @@ def select_nodes(findings: Findings, apply: m.Apply, first: Value, nodes: Nodes)
         case "zone":
             return nodes.where(lambda node: node.zone == first)
         case "any_of":
-            return nodes.some(single=first == 1 and apply.arguments[0].type != "percent")
+            chosen = nodes.some(single=first == 1 and apply.arguments[0].type != "percent")
+            return replace(chosen, several=isinstance(first, int) and first > 1)
         case "leaving_out":
             removed = as_nodes(first)
             if removed is None or not removed.exact:

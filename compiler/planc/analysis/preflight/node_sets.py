@@ -31,6 +31,8 @@ class Nodes:
     """Whether the target selects all members; otherwise it selects some of them."""
     single: bool = False
     """Whether the target selects one node."""
+    several: bool = False
+    """Whether the target asks for more than one node."""
 
     def where(self, test: Callable[[Node], bool], *, exact: bool = True) -> Nodes:
         return Nodes(tuple(filter(test, self.members)), self.exact and exact)

@@ -373,10 +373,12 @@ class StatementChecker:
     def _check_one_node(self, target: m.Expression, names: Names, rule: str, word: str) -> None:
         nodes = self.evaluator.nodes(target, names)
         everyone = getattr(target, "function", "") in ("running", "nodes")
-        if nodes is not None and len(nodes.members) > 1 and (nodes.exact or everyone):
-            message = f"{rule} one node, but this selects {len(nodes.members)}"
+        is_sure = nodes is not None and (nodes.exact or nodes.several)
+        if nodes is not None and len(nodes.members) > 1 and (is_sure or everyone):
+            count = "several" if nodes.several else len(nodes.members)
+            message = f"{rule} one node, but this selects {count}"
             help = f"write `{word} any 1 of ...`, or name the node"
-            self.findings.failure("several-nodes", target.span, message, help, nodes.exact)
+            self.findings.failure("several-nodes", target.span, message, help, is_sure)
 
     def _check_windows(self) -> None:
         windows, self.evaluator.windows = self.evaluator.windows, []

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 
 from planc.syntax.token_recorder import Token
+from planc.tools.format.deadlines import operand_end
 from planc.tools.format.layout import Line
 from planc.tools.format.spacing import join_tokens
 from planc_grammar.terminal_sets import kinds
@@ -94,7 +95,7 @@ def _key_length(line: Line) -> int:
     if kind in ("ALWAYS", "NEVER"):
         length = 1 if line.kind in ("RUN", "OVER") else 0
     elif kind in ("EVENTUALLY", "STAYS"):
-        length = _time_clause_end(tokens)
+        length = operand_end(tokens, 2) or 0
     elif kind in ("AT", "WEIGHT"):
         simple = len(tokens) > 2 and tokens[1].kind in ("QUANTITY", "NUMBER", "NAME")
         length = 2 if simple and _begins_statement(tokens[2]) else 0
@@ -105,18 +106,6 @@ def _key_length(line: Line) -> int:
     elif (line.kind in _SETTING_BLOCKS and kind != "AFTER") or kind in _SCENARIO_SETTINGS:
         length = 1
     return length if length < len(tokens) else 0
-
-
-def _time_clause_end(tokens: Sequence[Token]) -> int:
-    """Return the number of tokens in a prefix such as `eventually within 5s`."""
-    end = 3
-    depth = int(tokens[2].kind == "LPAR")
-    while depth > 0 and end < len(tokens):
-        depth += (tokens[end].kind == "LPAR") - (tokens[end].kind == "RPAR")
-        end += 1
-    while end + 1 < len(tokens) and tokens[end].kind == "DOT":
-        end += 2
-    return end
 
 
 def _begins_statement(token: Token) -> bool:

@@ -27,11 +27,10 @@ def with_canonical_deadlines(tokens: Sequence[Token], comments: Sequence[Comment
         is_first = tokens[index + 1].kind == "WITHIN"
         if token.kind != ("UNTIL" if is_first else "EVENTUALLY"):
             continue
-        outer, end = _rest_of_statement(tokens, index + 1)
+        _, end = _rest_of_statement(tokens, index + 1)
         if any(token.start < each.span.start < tokens[end - 1].end for each in comments):
             continue
-        move = _to_end if is_first else _to_front
-        found[index:end] = move(tokens[index:end], [each - index for each in outer])
+        found[index:end] = (_to_end if is_first else _to_front)(tokens[index:end])
     return found
 
 
@@ -50,9 +49,9 @@ def _rest_of_statement(tokens: Sequence[Token], start: int) -> tuple[list[int], 
     return outer, len(tokens)
 
 
-def _operand_end(tokens: Sequence[Token], outer: list[int]) -> int | None:
-    """Return the index of the first token after an operand, given those outside its brackets."""
-    for before, index in pairwise(outer):
+def operand_end(tokens: Sequence[Token], start: int) -> int | None:
+    """Return the index after the operand that begins at `start`, or None if nothing follows it."""
+    for before, index in pairwise(_rest_of_statement(tokens, start)[0]):
         token = tokens[index]
         is_after_value = tokens[before].kind in OPERAND_ENDS and token.kind not in _CLOSING
         if is_after_value and (token.is_apart or token.kind not in _IN_OPERANDS):
@@ -60,20 +59,21 @@ def _operand_end(tokens: Sequence[Token], outer: list[int]) -> int | None:
     return None
 
 
-def _to_end(tokens: Sequence[Token], outer: list[int]) -> list[Token]:
-    split = _operand_end(tokens, outer[1:])
+def _to_end(tokens: Sequence[Token]) -> list[Token]:
+    split = operand_end(tokens, 2)
     if split is None:
         return list(tokens)
     until = tokens[0]._replace(end=tokens[split - 1].end)
     return [until, *tokens[split:], *_at(tokens[1:split], tokens[-1].end)]
 
 
-def _to_front(tokens: Sequence[Token], outer: list[int]) -> list[Token]:
+def _to_front(tokens: Sequence[Token]) -> list[Token]:
+    outer, _ = _rest_of_statement(tokens, 1)
     split = next((index for index in outer if tokens[index].kind == "WITHIN"), None)
     if split is None:
         return list(tokens)
     within, *deadline = tokens[split:]
-    if _operand_end(tokens, [index for index in outer if index > split]) is not None:
+    if operand_end(tokens, split + 1) is not None:
         deadline = [Token("LPAR", "(", 0, 0), *deadline, Token("RPAR", ")", 0, 0)]
     condition = [tokens[1]._replace(is_apart=True), *tokens[2:split]]
     condition[-1] = condition[-1]._replace(end=tokens[-1].end)

@@ -31,7 +31,8 @@ def join_tokens(tokens: Sequence[Token]) -> str:
 
 def _needs_space(tokens: Sequence[Token], index: int) -> bool:
     before, token = tokens[index - 1], tokens[index]
-    if token.is_apart:
+    # With a bracket attached, these two words are names.
+    if token.is_apart or (before.kind in ("EXEC", "REACHED") and token.kind in ("LPAR", "LSQB")):
         return True
     if before.kind == "MINUS" and _is_unary(tokens, index - 1):
         return token.kind == "MINUS"
