@@ -34,9 +34,6 @@ from planc_vocabulary.additions import Added
 from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.operation_verbs import VERBS
 
-_AFTER_FAULTS = (Added.RECOVERY_PROBE, Added.RESTART_PROBE)
-"""The probes that ask whether a node answers at all, even one whose data is excused."""
-
 
 def request_of(verb: str) -> dict[str, Any]:
     """Return the marks of a request within a flow that has a given verb."""
@@ -113,8 +110,7 @@ class ProbeSession:
 
     def _end(self, operation: Operation, reply: Reply) -> None:
         complete_operation(operation, reply, self.world, self.oplog, self.oplog.history)
-        is_replaced = (self.cluster_tag.name, operation.node) in self.oplog.replaced_primaries
-        if self.route.omits(operation.node) or (is_replaced and self._kind in _AFTER_FAULTS):
+        if self.route.omits(operation.node):
             operation.extra[OFF_ROUTE] = True
         if reply.outcome is Outcome.UNKNOWN:
             self._process = None

@@ -23,6 +23,8 @@ class Route:
     """The nodes that the loads could choose from. Empty stands for all."""
     is_unused: bool = False
     """True if the loads read with another operation than planc does, which may promise less."""
+    replaced: Collection[str] = ()
+    """The old primaries that have not rejoined since another node took over."""
 
     def avoids(self, node: str | None) -> bool:
         """Return whether the client would now pass over a node that planc has chosen for it."""
@@ -45,7 +47,7 @@ class Route:
 
     def omits(self, node: str | None) -> bool:
         """Return whether no load could have sent such a request to the node that has answered."""
-        return self.is_unused or self.leaves_out(node)
+        return self.is_unused or self.leaves_out(node) or node in self.replaced
 
     def leaves_out(self, node: str | None) -> bool:
         return bool(node and self.nodes) and node not in self.nodes

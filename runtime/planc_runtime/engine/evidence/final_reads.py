@@ -7,6 +7,7 @@ that acknowledges the probe but never returns it does serve, and is losing write
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
@@ -38,6 +39,7 @@ from planc_runtime.engine.overload.patience import PATIENCE
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.retries import Retries
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
@@ -67,10 +69,13 @@ class FinalReads:
     absent_keys: AbsentKeys
     reserved_keys: ReservedKeys
     faults: ActiveFaults
+    retries: Retries
     probe_lags: list[Lag] = field(default_factory=list)
     """What the probes have waited out since the plan last changed the system."""
     replica_doubts: list[str] = field(default_factory=list)
     """The replicas that should have answered the latest final reads, and did not."""
+    replaced_primaries: dict[str | None, set[str]] = field(default_factory=lambda: defaultdict(set))
+    """For each cluster, the old primaries whose data was not checked."""
     _retry_times: dict[float, RetryTime] = field(default_factory=dict)
     """One for all reads after each load or fault."""
 
@@ -135,6 +140,7 @@ class FinalReads:
             if remark not in self.recorder.summary.remarks:
                 self.recorder.summary.remarks.append(remark)
         self.replica_doubts.extend(report.doubts)
+        self.replaced_primaries[reader.cluster_tag.name].update(report.replaced)
 
     def _never_acknowledged(self, workload: Workload, keys: Sequence[Arguments]) -> set[Arguments]:
         """Return the keys that may not exist, so that no retry would make them readable."""
@@ -256,6 +262,7 @@ class FinalReads:
             endpoints,
             history,
             stream,
+            self.retries,
             self._retry_time(),
             Route(client, endpoints, nodes),
             "",

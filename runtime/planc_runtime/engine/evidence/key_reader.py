@@ -22,6 +22,7 @@ from planc_runtime.engine.loads.key_reservation_policy import (
 from planc_runtime.engine.overload.patience import PATIENCE
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.retries import Retries, Schedule
 from planc_runtime.engine.stopwatch import spends
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation as Recorded
@@ -101,6 +102,7 @@ class KeyReader:
     history: History
     stream: tuple[Any, ...]
     """The name of its random stream."""
+    retries: Retries
     retry_time: RetryTime
     route: Route
     workload: str
@@ -164,7 +166,7 @@ class KeyReader:
             spec = replace(spec, route="any")
         return connect(spec, endpoints, clock=self.world.now, rng=rng)
 
-    def _past(self, node: str | None) -> KeyReader | None:
+    def past(self, node: str | None) -> KeyReader | None:
         """Return a reader that leaves a node which keeps refusing, as a follower may do forever."""
         names = [each.node for each in self.endpoints]
         is_stuck = self.client_factory.client_spec(self.client).route == "sticky"
@@ -174,7 +176,7 @@ class KeyReader:
         return None
 
     @property
-    def _why_in_vain(self) -> str:
+    def why_in_vain(self) -> str:
         topology = self.client_factory.topology
         return topology.all_dead(topology.clusters.get(self.cluster_tag.name or "", ()))
 
@@ -202,7 +204,7 @@ class KeyReader:
                 o.outcome, o.error_class = Outcome.FAIL, ReplyClass.VOID
                 o.error = "the store may not keep this key or this value"
 
-    def _session(self) -> ProbeSession:
+    def session(self) -> ProbeSession:
         return ProbeSession(
             self.config,
             self.world,
@@ -217,55 +219,13 @@ class KeyReader:
         write, read = operation_of(self.client, "write"), keyed_read(self.client)
         if write is None or read is None or len(write.parameters) != 2:
             return Probe()
-        now, absences = self.world.now, self.absent_keys
-        began, number, error, node = now(), 0, "", None
-        # The time to return a write starts when the cluster serves.
-        deadline, serves_since = began + retry_for, began
-        connection, misses = self._session(), list[_Miss]()
-        accepted, stride = set[type](), 1
+        probing = _Probing(self, write, read, self.session(), is_awaited, self.world.now())
+        schedule = Schedule(retry_for, PAUSE, _LONG_PAUSE, steady_for=RECOVERY_TIMEOUT)
         try:
-            while now() < min(deadline, serves_since + RECOVERY_TIMEOUT):
-                number += stride
-                # An interface may accept only strings or only numbers, so the probe alternates.
-                value = f"probe-{number}" if number % 2 else number
-                pair = (PROBE_KEY, value) if write.meaning.in_order else (value, PROBE_KEY)
-                asked, reply = write, await connection.invoke(write.name, pair, Added.PROBE_WRITE)
-                if accepted and type(value) not in accepted and not reply.succeeded:
-                    # The cluster serves, but not this type. Only the other one is sent from now on.
-                    number, stride = number - 1, 2
-                    continue
-                if reply.succeeded:
-                    accepted.add(type(value))
-                    asked, is_acknowledged = read, reply.outcome is Outcome.OK
-                    reply = await connection.invoke(read.name, (PROBE_KEY,), Added.PROBE_READ)
-                    reply = absences.interpreted(self.client, read.name, reply)
-                    found = canonical(reply.value) if reply.outcome is Outcome.OK else None
-                    is_answer = reply.outcome is Outcome.OK or reply.reply_class in KEY_MISSING
-                    if is_acknowledged and is_answer and found != canonical(value):
-                        misses.append(_Miss(now(), value, reply.value))
-                    # A copy that always lags never shows the latest value, but only earlier ones.
-                    for written in (value, *(each.written for each in misses)):
-                        if found == canonical(written):
-                            return Probe(node=reply.node, lag=_lag(misses, written, now()))
-                is_repeat, node = bool(error) and reply.node == node, reply.node
-                ending = f"`{asked.name}` ended with {reply.error or 'a refusal'}"
-                error = "" if reply.succeeded else f"within {retry_for:g} s: {ending}"
-                if error and (dead := self._why_in_vain):
-                    return Probe(False, f"because {dead}: {ending}", node)
-                # The first two values are of different types.
-                if error and not is_awaited and number > 1:
-                    return Probe(False, f"{_NOT_AWAITED}: {ending}", node)
-                if error and is_repeat and (following := self._past(node)):
-                    await connection.close()
-                    connection = following._session()
-                if error:
-                    self.config.show_phase(Phase.CHECK, f"before the final reads, {ending}")
-                    serves_since = now()
-                is_long = bool(error) and now() - began > RECOVERY_TIMEOUT
-                await asyncio.sleep(_LONG_PAUSE if is_long else PAUSE)
+            await self.retries.lasting(probing.misses_write, schedule, is_final=probing.is_over)
         finally:
-            await connection.close()
-        return Probe(False, error, node)
+            await probing.connection.close()
+        return probing.result(retry_for)
 
     async def read_when_served(
         self,
@@ -274,18 +234,21 @@ class KeyReader:
         optional: Container[Arguments] = (),
     ) -> None:
         """Read keys from any node. If none answers, wait for that as for a recovery."""
-        first, deadline = len(self.history), self.world.now() + PATIENCE
+        first = len(self.history)
         await self.read(keys, None, retry_for, optional)
         required = [each for each in keys if each not in optional]
         if not required or self.retry_time.is_outage_awaited or self._has_answer(first):
             return
-        while self.world.now() < deadline and not self._why_in_vain:
-            await asyncio.sleep(_LONG_PAUSE)
+
+        async def is_silent() -> bool:
             await self.read(required[:1], retry_for=0.0)
-            if self._has_answer(first):
-                await self.read(keys, None, retry_for, optional)
-                return
-        self.retry_time.is_outage_awaited = True
+            return not self._has_answer(first)
+
+        schedule, since = Schedule(PATIENCE, _LONG_PAUSE, _LONG_PAUSE), self.history[first].invoked
+        if await self.retries.lasting(is_silent, schedule, since, lambda _: self.why_in_vain):
+            self.retry_time.is_outage_awaited = True
+        else:
+            await self.read(keys, None, retry_for, optional)
 
     def _has_answer(self, first: int) -> bool:
         return not all(map(_is_unread, self.history.operations[first:]))
@@ -314,7 +277,7 @@ class KeyReader:
                 wait = 0.0 if args in optional else wait
                 # The wait comes first, because a node that is still starting may have lost data.
                 last = await self._read(connection, args, process, wait, node)
-                while other_nodes and _is_unread(last) and (following := self._past(last.node)):
+                while other_nodes and _is_unread(last) and (following := self.past(last.node)):
                     await connection.close()
                     connection, other_nodes = following._connect(), other_nodes - 1
                     last = await self._read(connection, args, process, 0.0, node)
@@ -352,7 +315,7 @@ class KeyReader:
                 operation.extra[OFF_ROUTE] = True
             if is_avoided and self.route.shares_data(operation.node):
                 operation.extra[AT_FOLLOWER] = True
-            is_over = self.world.now() >= deadline or self._why_in_vain
+            is_over = self.world.now() >= deadline or self.why_in_vain
             if absent or operation.outcome is Outcome.OK or is_over:
                 return operation
             self.config.show_phase(Phase.CHECK, f"a final read ended with {operation.error}")
@@ -369,6 +332,79 @@ class KeyReader:
         reply = await connection.invoke(read.name, args)
         absent = is_not_found(self.client, read.name, reply)
         return self.absent_keys.interpreted(self.client, read.name, reply), absent
+
+
+@dataclass(slots=True)
+class _Probing:
+    """The attempts to write a value and to read it back."""
+
+    reader: KeyReader
+    write: Operation
+    read: Operation
+    connection: ProbeSession
+    is_awaited: bool
+    serves_since: float
+    """The time to return a write starts when the cluster serves."""
+    _number: int = 0
+    _stride: int = 1
+    _accepted: set[type] = field(default_factory=set)
+    _misses: list[_Miss] = field(default_factory=list)
+    _node: str | None = None
+    _ending: str = ""
+    """How the last attempt has ended, if the cluster did not serve it."""
+    _success: Probe | None = None
+
+    async def misses_write(self) -> bool:
+        reader, now = self.reader, self.reader.world.now
+        asked, (value, reply) = self.write, await self._write()
+        if reply.succeeded:
+            self._accepted.add(type(value))
+            asked, is_acknowledged = self.read, reply.outcome is Outcome.OK
+            reply = await self.connection.invoke(asked.name, (PROBE_KEY,), Added.PROBE_READ)
+            reply = reader.absent_keys.interpreted(reader.client, asked.name, reply)
+            if reply.outcome is Outcome.OK and canonical(reply.value) == canonical(value):
+                self._success = Probe(node=reply.node, lag=_lag(self._misses, value, now()))
+                return False
+            is_answer = reply.outcome is Outcome.OK or reply.reply_class in KEY_MISSING
+            if is_acknowledged and is_answer:
+                self._misses.append(_Miss(now(), value, reply.value))
+        is_repeat, self._node = bool(self._ending) and reply.node == self._node, reply.node
+        self._ending = ""
+        if not reply.succeeded:
+            self._ending = f"`{asked.name}` ended with {reply.error or 'a refusal'}"
+            reader.config.show_phase(Phase.CHECK, f"before the final reads, {self._ending}")
+            self.serves_since = now()
+            if is_repeat and (following := reader.past(self._node)):
+                await self.connection.close()
+                self.connection = following.session()
+        return True
+
+    def is_over(self, _: object) -> bool:
+        if self._ending:
+            return bool(self._why_ended_early())
+        return self.reader.world.now() >= self.serves_since + RECOVERY_TIMEOUT
+
+    def result(self, retry_for: float) -> Probe:
+        why = self._why_ended_early() or f"within {retry_for:g} s"
+        return self._success or Probe(False, self._ending and f"{why}: {self._ending}", self._node)
+
+    def _why_ended_early(self) -> str:
+        if dead := self.reader.why_in_vain:
+            return f"because {dead}"
+        # The first two values are of different types.
+        return _NOT_AWAITED if not self.is_awaited and self._number > 1 else ""
+
+    async def _write(self) -> tuple[object, Reply]:
+        while True:
+            self._number += self._stride
+            # An interface may accept only strings or only numbers, so the probe alternates.
+            value = f"probe-{self._number}" if self._number % 2 else self._number
+            pair = (PROBE_KEY, value) if self.write.meaning.in_order else (value, PROBE_KEY)
+            reply = await self.connection.invoke(self.write.name, pair, Added.PROBE_WRITE)
+            if reply.succeeded or not self._accepted or type(value) in self._accepted:
+                return value, reply
+            # The cluster serves, but not this type. Only the other one is sent from now on.
+            self._number, self._stride = self._number - 1, 2
 
 
 def _lag(misses: Sequence[_Miss], read_back: object, now: float) -> Lag | None:

@@ -12,7 +12,7 @@ from math import inf
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.results.summary import FaultSummary
 
 
@@ -27,3 +27,15 @@ def leader_if_followers_refuse(
     if len(serving) != 1 or not refusing - serving:
         return None
     return next((each.node for each in endpoints if each.leads and each.leads()), None)
+
+
+def was_refused_before_faults(
+    requests: Iterable[Operation], faults: Iterable[FaultSummary]
+) -> bool:
+    """Return whether a healthy cluster has left a request of a load without service."""
+    first_fault = min((each.start for each in faults), default=inf)
+    return any(
+        not (each.served or each.reply_class in KEY_MISSING)
+        for each in requests
+        if each.workload and each.completed is not None and each.completed < first_fault
+    )

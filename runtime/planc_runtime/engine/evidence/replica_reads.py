@@ -10,6 +10,7 @@ from math import inf
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.evidence.key_reader import PAUSE, Arguments, KeyReader, RetryTime
+from planc_runtime.engine.evidence.refusing_followers import was_refused_before_faults
 from planc_runtime.engine.overload.patience import PATIENCE
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.task_groups import run_concurrently
@@ -18,13 +19,10 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import OFF_ROUTE
 from planc_runtime.history.windows import CONVERGENCE
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import KEY_MISSING, UNANSWERED, ReplyClass
 from planc_runtime.results.summary import FaultSummary
 from planc_vocabulary.faults import DAMAGING, FAULTS, HEALED_BY_START
 from planc_vocabulary.operation_verbs import LOCAL_READ
 
-_FAILURES = UNANSWERED | {ReplyClass.ERROR}
-"""The replies of a broken node. A follower that refuses by design may give them too."""
 _REJOIN = 3.0
 """Seconds for which a replica that answers may still refuse some of the keys."""
 _Reads = dict[Hashable, Operation]
@@ -36,6 +34,8 @@ class ReplicaReport:
     remarks: list[str] = field(default_factory=list)
     doubts: list[str] = field(default_factory=list)
     """Why the checks of the final state cannot pass."""
+    replaced: list[str] = field(default_factory=list)
+    """See `Route.replaced`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +45,6 @@ class ReplicaReads:
     phases: RunPhases
     _answers: dict[str, _Reads] = field(default_factory=dict)
     """For each node that was asked. They include the answers to which it has redirected."""
-    _last_replies: dict[str, ReplyClass] = field(default_factory=dict)
     _report: ReplicaReport = field(default_factory=ReplicaReport)
 
     async def compare_with(self, reads: Sequence[Operation]) -> ReplicaReport:
@@ -67,7 +66,7 @@ class ReplicaReads:
         await run_concurrently(self._ask(node, _arguments(reference)) for node in nodes)
         # Each node of a sharded store may refuse the keys of the others.
         complete = [node for node in nodes if len(self._own(node)) == len(reference)]
-        all_serve = len(complete) > 1 or not self._do_followers_refuse()
+        all_serve = len(complete) > 1 or not self._may_followers_refuse()
         expected = [e for e in nodes if all_serve or self._own(e)] if complete else []
         if self.reader.local_read is not None:
             expected = nodes
@@ -75,7 +74,7 @@ class ReplicaReads:
         await run_concurrently(self._await_copy(node, reference) for node in nodes)
         for node in (each for each in nodes if self._is_replaced_primary(each, reference)):
             del self._answers[node]
-            self.reader.oplog.replaced_primaries.add((self.reader.cluster_tag.name, node))
+            self._report.replaced.append(node)
             self._report.remarks.append(
                 f"the data of {self._name(node)} was not checked, because another node has taken "
                 "over, and it has not rejoined"
@@ -91,40 +90,20 @@ class ReplicaReads:
         names = {self._name(each.node) for each in self.reader.endpoints}
         return FAULTS[fault.kind].lasts and not names.isdisjoint(fault.targets)
 
-    def _do_followers_refuse(self) -> bool:
-        """Return whether the nodes without an answer are known to refuse reads by design.
-
-        The errors of restarted nodes do not show that, because the restart may have caused them.
-        """
-        first_fault = min((each.start for each in self.faults), default=inf)
-        cluster, name = self.reader.cluster_tag.name, self.reader.read_operation.name
-        early = [
-            each
-            for each in self.reader.oplog.history
-            if each.workload and each.f == name and each.cluster == cluster
-            if each.completed is not None and each.completed < first_fault
-        ]
-        if not all(each.served or each.reply_class in KEY_MISSING for each in early):
+    def _may_followers_refuse(self) -> bool:
+        """The client or the service must have said so, or a load seen it before the faults."""
+        reader = self.reader
+        if reader.client.route == "leader" or reader.referring:
             return True
-        if len({each.node for each in early}) > 1:
-            return False
-        if self.reader.client.route == "leader" or self.reader.referring:
-            return True
-        restarts = (each for each in self.faults if each.kind in HEALED_BY_START)
-        restarted = {name for each in restarts for name in each.targets}
-        return any(
-            self._name(node) not in restarted or reply not in _FAILURES
-            for node, reply in self._last_replies.items()
-            if not self._own(node)
-        )
+        cluster, name = reader.cluster_tag.name, reader.read_operation.name
+        reads = (o for o in reader.oplog.history if o.f == name and o.cluster == cluster)
+        return was_refused_before_faults(reads, self.faults)
 
     async def _ask(self, node: str, keys: Sequence[Arguments], retry_for: float = 0.0) -> str:
         """Read some keys at a node, and return the error of the last read."""
         trial = replace(self.reader, history=History(), retry_time=RetryTime(retry_for))
         await trial.read(keys, node, retry_for)
         self._answers[node] |= _successes(trial.history)
-        if trial.history.operations:
-            self._last_replies[node] = trial.history.operations[-1].reply_class
         return next((each.error or "a refusal" for each in reversed(trial.history.operations)), "")
 
     def _own(self, node: str) -> _Reads:

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from planc_host import optional_parts
 from planc_runtime.engine.recovery.exemptions import Exemptions
 from planc_runtime.engine.recovery.readiness import WaitReady
-from planc_runtime.engine.recovery.retries import Retries
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.retries import Retries
 from planc_runtime.interfaces.suites import ChecksSuites, RunsSuite
 
 

@@ -12,9 +12,9 @@ from itertools import takewhile
 
 from planc_runtime.engine.clients.answers import Answer
 from planc_runtime.engine.recovery.probes import Outage, Probes
-from planc_runtime.engine.recovery.retries import Schedule
 from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, is_served
 from planc_runtime.engine.recovery.tolerance import FEWEST, ONE_SUCCESS
+from planc_runtime.engine.state.retries import Schedule
 from planc_runtime.engine.state.run_notes import RecoveryBound
 
 _ATTEMPTS, _PAUSE = 14, 0.25

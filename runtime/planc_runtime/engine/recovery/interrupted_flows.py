@@ -20,11 +20,11 @@ from planc_runtime.engine.clients.probe_recording import request_of
 from planc_runtime.engine.loads.flow_expectations import flow_checks, flows_of, with_same_flows
 from planc_runtime.engine.recovery.exemptions import Excuse, Exemptions
 from planc_runtime.engine.recovery.messages import subject_of
-from planc_runtime.engine.recovery.retries import Retries
 from planc_runtime.engine.recovery.sender import Sender
 from planc_runtime.engine.state.fault_periods import Period, fault_periods, overlaps_any
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.retries import Retries
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation

@@ -18,7 +18,6 @@ from planc_runtime.engine.recovery.exemptions import Excuse, Exemptions, caused_
 from planc_runtime.engine.recovery.later_restarts import unfinished_outages
 from planc_runtime.engine.recovery.probes import Outage, Probes
 from planc_runtime.engine.recovery.readiness import WaitReady
-from planc_runtime.engine.recovery.retries import Schedule
 from planc_runtime.engine.recovery.suspects import (
     LoadEnding,
     Suspect,
@@ -29,6 +28,7 @@ from planc_runtime.engine.recovery.tolerance import ANY_SERVICE, FEWEST, ONE_SUC
 from planc_runtime.engine.scenario_config import RefusedLoad
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.retries import Schedule
 from planc_runtime.engine.state.run_notes import IS_REFUSAL, SILENT_NODES, UNRECOVERED
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.operation import Operation

@@ -20,7 +20,6 @@ from planc_runtime.engine.recovery.exemptions import Exemptions
 from planc_runtime.engine.recovery.healing import Healing
 from planc_runtime.engine.recovery.lasting_errors import LastingErrors
 from planc_runtime.engine.recovery.readiness import WaitReady, wait_for_nodes
-from planc_runtime.engine.recovery.retries import Retries, Schedule
 from planc_runtime.engine.recovery.suspects import (
     LoadEnding,
     Suspect,
@@ -31,6 +30,7 @@ from planc_runtime.engine.recovery.suspects import (
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.retries import Retries, Schedule
 from planc_runtime.engine.state.run_notes import SILENT_NODES
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.run_block import BlockRunner

@@ -11,12 +11,12 @@ from planc_runtime.clients.routing import MISDIRECTED
 from planc_runtime.engine.clients.answers import Answer, answer_of, may_block
 from planc_runtime.engine.clients.sent_operations import is_unauthorized
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.recovery.retries import Retries, Schedule
 from planc_runtime.engine.recovery.sender import Sender
 from planc_runtime.engine.recovery.suspects import Suspect
 from planc_runtime.engine.recovery.tolerance import FEWEST, ends_in_streak
 from planc_runtime.engine.scenario_config import Refusal
 from planc_runtime.engine.state.failed_steps import is_refusal
+from planc_runtime.engine.state.retries import Retries, Schedule
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.reply_class import THROTTLED_STATUSES, ReplyClass, in_plain_words

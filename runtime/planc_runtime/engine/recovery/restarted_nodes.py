@@ -14,10 +14,10 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.patience import PATIENCE
 from planc_runtime.engine.recovery.probes import Probes
 from planc_runtime.engine.recovery.readiness import WaitReady
-from planc_runtime.engine.recovery.retries import Schedule
 from planc_runtime.engine.recovery.suspects import Suspect, is_served, requests_by_operation
 from planc_runtime.engine.recovery.tolerance import FEWEST, Tolerance
 from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.retries import Schedule
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.errors import CannotRun
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
@@ -25,7 +25,7 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import UNANSWERED
 from planc_runtime.plan.entities import Workload
 from planc_runtime.results.summary import Reached, Reason
-from planc_vocabulary.faults import HEALED_BY_START, VERSION_CHANGES
+from planc_vocabulary.faults import DAMAGING, HEALED_BY_START, VERSION_CHANGES
 from planc_vocabulary.result_kinds import ResultKind
 
 _FIRST_ANSWER = Schedule(PATIENCE, longest_pause=0.25)
@@ -85,21 +85,24 @@ class RestartedNodes:
             if may_ask and is_up and not each.answers and each.workload is not None:
                 if each.node not in problems:
                     problems[each.node] = await self._ask(
-                        each.workload, each.node, may_wait=each.workload.name not in given_up
+                        each.workload, each, may_wait=each.workload.name not in given_up
                     )
                     each.problem = problems[each.node]
                 each.late = not problems[each.node]
 
-    async def _ask(self, workload: Workload, node: ClusterNode, *, may_wait: bool) -> str:
+    async def _ask(self, workload: Workload, restart: _Incarnation, *, may_wait: bool) -> str:
         """Send some operations of a load to one node. Return what is wrong if it serves none."""
+        node = restart.node
         try:
             if may_wait:
                 await self.wait_ready(node)
         except CannotRun as error:
             return error.message
         sent, client = requests_by_operation(self.oplog.history, workload), workload.client
-        # A follower may refuse every request.
-        if not sent or ("leader" in node.service.roles and node.role != "leader"):
+        # A follower may refuse every change, and also reads if the load has seen that.
+        is_follower = "leader" in node.service.roles and node.role != "leader"
+        must_read = self._is_untested(restart) and any(is_read_only(client, e) for e in sent)
+        if not sent or (is_follower and not must_read):
             return ""
 
         def merit(name: str) -> tuple[bool, bool, bool]:
@@ -171,8 +174,22 @@ class RestartedNodes:
         return [
             each
             for each in restarts
-            if each.answers or (each.workload and (each.served_before or each.is_new_version))
+            if each.answers
+            or (each.workload and (each.served_before or each.is_new_version))
+            or self._is_untested(each)
         ]
+
+    def _is_untested(self, each: _Incarnation) -> bool:
+        """Return whether a load has never happened to ask a node, and saw no node refuse it."""
+        if each.workload is None or each.until < inf or each.node.spare:
+            return False
+        faults = [fault.record for fault in self.faults.all]
+        if any(e.kind in DAMAGING and each.node.display_name in e.targets for e in faults):
+            return False  # It may refuse to start.
+        from planc_runtime.engine.evidence.refusing_followers import was_refused_before_faults
+
+        sent = [o for o in self.oplog.history if o.workload == each.workload.name]
+        return not (any(map(each.node.received, sent)) or was_refused_before_faults(sent, faults))
 
     def _is_bypassed(self, each: _Incarnation) -> bool:
         if each.workload is not None or each.answers or "leader" in each.node.service.roles:
@@ -212,6 +229,8 @@ class RestartedNodes:
                     f"{name} answered no request of the load after {each.event}, and when planc "
                     f"asked it at the end, {each.problem}; see its log, or let the load run longer"
                 )
+                if not each.served_before:
+                    text += "; if only a leader answers, give the client `route leader`"
             elif each.is_new_version and each.until < inf and line not in tested:
                 tested.add(line)
                 text = (

@@ -5,7 +5,7 @@ They are in the history as probes, so they can refute a property, but change no 
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import cycle
 from typing import Any
@@ -39,6 +39,7 @@ class Sender:
     phases: RunPhases
     client_factory: ClientFactory
     loads: LoadRunner
+    replaced_primaries: Mapping[str | None, Collection[str]]
     _open: dict[tuple[str, ClusterNode], ProbeSession] = field(default_factory=dict)
     """Requests share a connection, because a service may limit logins."""
     _repeated: set[tuple[str, str]] = field(default_factory=set)
@@ -105,7 +106,7 @@ class Sender:
             self.topology.world,
             self.oplog,
             connect(spec, own, clock=self.phases.now, rng=rng),
-            Route(client, known),
+            Route(client, known, replaced=self.replaced_primaries.get(node.cluster, ())),
             workload.name,
             node.cluster_tag,
             node.name,

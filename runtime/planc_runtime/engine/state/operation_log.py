@@ -40,8 +40,6 @@ class CallHistory:
 @dataclass(slots=True)
 class OperationLog:
     history: History = field(default_factory=History)
-    replaced_primaries: set[tuple[str | None, str | None]] = field(default_factory=set)
-    """The cluster and the name of each old primary whose data the final reads have excused."""
     has_steps: bool = False
     """True if the history contains operations that belong to no load."""
     call_histories: dict[str, CallHistory] = field(default_factory=dict)

@@ -85,6 +85,7 @@ def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) ->
         requests.absent_keys,
         reserved_keys,
         faults,
+        run.retries,
     )
     return Evidence(
         load_policy,

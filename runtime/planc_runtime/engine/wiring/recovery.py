@@ -23,7 +23,10 @@ def build_recovery(
     config, topology, recorder = run.config, run.topology, run.recorder
     oplog, phases, faults, commands = run.oplog, run.phases, run.faults, statements.commands
     exemptions, retries, wait_ready = commands.exemptions, commands.retries, commands.wait_ready
-    sender = Sender(config, topology, oplog, phases, requests.client_factory, evidence.load_runner)
+    replaced = evidence.final_reads.replaced_primaries
+    sender = Sender(
+        config, topology, oplog, phases, requests.client_factory, evidence.load_runner, replaced
+    )
     probes, restart_probes = Probes(sender, retries), Probes(sender, retries, Added.RESTART_PROBE)
     errors = LastingErrors(recorder, oplog, exemptions, probes, wait_ready)
     extension = LoadExtension(

@@ -15,6 +15,7 @@ from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.operation_log import FIRST_ID, SHARED_VALUES, OperationLog
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.retries import Retries
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
@@ -41,6 +42,7 @@ class RunState:
     time_limit: TimeLimit
     overload: OverloadMonitor
     extender: WaitExtender
+    retries: Retries
     clerk: Clerk
 
 
@@ -89,5 +91,6 @@ def build_state(
         time_limit,
         overload,
         WaitExtender(overload, phases, faults, time_limit, recorder),
+        Retries(world.now, overload, recorder, is_simulated=not world.real_time),
         Clerk(config, recorder, topology, oplog, phases, faults, overload),
     )

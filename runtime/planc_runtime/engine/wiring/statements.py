@@ -13,7 +13,6 @@ from planc_runtime.engine.inputs.workload_values import WorkloadValues
 from planc_runtime.engine.recovery.commands import CommandRecovery
 from planc_runtime.engine.recovery.exemptions import Exemptions
 from planc_runtime.engine.recovery.healing import Healings
-from planc_runtime.engine.recovery.retries import Retries
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.failed_systems import earlier_failure
@@ -103,8 +102,7 @@ def build_statements(
     launcher = build_launcher(run, monitoring, requests, startup, injectors)
     values = WorkloadValues(config, run.world, context, phases, monitoring.user_code)
     exemptions = Exemptions(config, recorder, oplog, phases, Healings(run.topology, faults))
-    retries = Retries(phases.now, run.overload, recorder, is_simulated=not run.world.real_time)
-    commands = CommandRecovery(recorder, exemptions, retries, startup.waiter.wait_ready)
+    commands = CommandRecovery(recorder, exemptions, run.retries, startup.waiter.wait_ready)
     blocks = BlockRunner(
         config,
         context,

@@ -11,8 +11,8 @@ from planc_runtime.engine.overload.patience import recovery_bound
 from planc_runtime.engine.recovery.exemptions import Excuse, Exemptions, caused_by
 from planc_runtime.engine.recovery.healing import Healing, has_exited
 from planc_runtime.engine.recovery.readiness import WaitReady, wait_for_nodes
-from planc_runtime.engine.recovery.retries import Retries, Schedule
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.retries import Retries, Schedule
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.optional.suites.execution import Execution

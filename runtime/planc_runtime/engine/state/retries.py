@@ -25,6 +25,8 @@ class Schedule:
     longest_pause: float = 8.0
     attempts: int = 0
     """If attempts are slow: their least number. The last one then begins after the time is up."""
+    steady_for: float = 0.0
+    """The seconds for which the pauses do not grow."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,7 +65,8 @@ class Retries:
                 return problem
             has_missed = may_end and at >= patience.since + schedule.seconds
             await asyncio.sleep(pause)
-            pause = min(2 * pause, schedule.longest_pause)
+            if self.now() - patience.since >= schedule.steady_for:
+                pause = min(2 * pause, schedule.longest_pause)
 
     def _doubt(self, patience: Patience) -> None:
         """The extra time on a busy host can confirm a failure, but it supports no pass."""
