@@ -87,7 +87,8 @@ class Interpreter:
 
     def run(self):
         """Fill `results` with pairs of a line and its result. Raises StepFailed."""
-        for declaration in self.file.declarations:
+        # The names of a file are visible above their lines too.
+        for declaration in sorted(self.file.declarations, key=lambda e: isinstance(e, n.Scenario)):
             match declaration:
                 case n.FaultDeclaration(name=name):
                     self.steps[name.id] = declaration
