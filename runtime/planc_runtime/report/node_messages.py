@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Collection
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
@@ -30,15 +31,16 @@ def read_messages(
     if not rows:
         return None
     limit = max(MIN_MESSAGES, int(LIMIT * share))
+    places = list(range(len(rows)))
     if len(rows) > limit:
         moments = sorted(around) or [rows[-1]["t"]]
-        nearest = sorted(rows, key=lambda row: _distance(row["t"], moments))[:limit]
-        selected = sorted(nearest, key=lambda row: row["t"])
-    else:
-        selected = rows
+        places = sorted(sorted(places, key=lambda at: _distance(rows[at]["t"], moments))[:limit])
+    selected = [rows[at] for at in places]
     strings = StringTable()
     return {
         "total": len(rows),
+        "since": round(rows[0]["t"] * _MICRO),
+        "omitted": [at - before - 1 for before, at in pairwise((-1, *places))],
         "sent": [round(row["t"] * _MICRO) for row in selected],
         "took": [_latency_micros(row) for row in selected],
         "source": [strings.number(row["from"]) for row in selected],

@@ -34,6 +34,7 @@ def test_messages_near_times_of_interest_are_kept(tmp_path: Path) -> None:
     assert len(found["sent"]) == MIN_MESSAGES
     assert found["sent"][0] / 1e6 == MIN_MESSAGES / 2
     assert found["sent"] == sorted(found["sent"])
+    assert (found["since"], found["omitted"][:2]) == (0, [MIN_MESSAGES // 2, 0])
 
 
 def test_runs_without_messages_have_no_picture_of_them(tmp_path: Path) -> None:

@@ -71,10 +71,13 @@ class Messages {
     // The cross is drawn between two columns, so that it cannot be attributed to another node.
     const cross = to - direction * gap * 0.15;
     const line = y + 18;
+    // Without this mark, the nodes would seem silent where the page leaves messages out.
+    const omitted = this.all.omitted[i];
     const title = `${word("source")} → ${word("target")} at ${this.sent[i].toFixed(6)} s: ${word("text")} (${lost ? "lost" : `arrived ${words(this.all.took[i] / MICRO)} later`})`;
     return svg("g", { class: `message${lost ? " lost" : ""}${this.sent[i] >= this.moment ? "" : " before"}` },
       svg("title", {}, title),
       svg("text", { class: "at", x: TIMES - 14, y: line + 3, "text-anchor": "end" }, this.sent[i].toFixed(4)),
+      ...(omitted ? [svg("text", { class: "at", x: TIMES - 14, y: line - 9, "text-anchor": "end" }, `⋯ ${count(omitted)} ⋯`)] : []),
       svg("line", { x1: from, x2: end, y1: line, y2: line }),
       lost
         ? svg("path", { class: "cross", d: `M${cross - 5} ${line - 5}l10 10m0 -10l-10 10` })
@@ -84,7 +87,7 @@ class Messages {
 
   summary(last) {
     const left = this.all.total - this.sent.length;
-    return `${count(this.first + 1)} to ${count(last)} of ${count(this.sent.length)} messages between nodes`
-      + (left ? `; ${count(left)} more, far from faults and failures, are in messages.jsonl` : "");
+    return `${count(this.first + 1)} to ${count(last)} of ${count(this.sent.length)} messages between nodes, recorded from ${(this.all.since / MICRO).toFixed(1)} s on`
+      + (left ? `; ${count(left)} more (⋯) are in messages.jsonl` : "");
   }
 }
