@@ -52,7 +52,7 @@ def run_scenario(
         except StopIteration as end:
             outcome: Outcome = end.value
             break
-    if whole_lists := _whole_lists(cut, outcome.summary):
+    if whole_lists := _whole_lists(cut, outcome):
         outcome = outcome.amended(whole_lists=whole_lists)
     # Most scenarios have one run, which has written its summary itself.
     if len(walls) > 1 or outcome.summary is not run.summary:
@@ -74,12 +74,17 @@ def _config_of(declaration: ScenarioDeclaration, options: Options, test: Test) -
     return ScenarioConfig(declaration, options, seed, folder, output=folder)
 
 
-def _whole_lists(cut: CutLists, summary: ScenarioSummary) -> list[tuple[str, str]]:
+def _whole_lists(cut: CutLists, outcome: Outcome) -> list[tuple[str, str]]:
     """Return the lists that a summary cuts short. It has been masked, and they have not."""
     if not cut.whole:
         return []
-    text, masked = summary.model_dump_json(), SECRETS.redactor().data
-    lists = ((masked(short), masked(whole)) for short, whole in cut.whole.items())
+    lists = list(cut.whole.items())
+    for redactor in (
+        *(each.notes.accounts.credentials for each in outcome.runs),
+        SECRETS.redactor(),
+    ):
+        lists = [(redactor.data(short), redactor.data(whole)) for short, whole in lists]
+    text = outcome.summary.model_dump_json()
     return [each for each in lists if json.dumps(each[0], ensure_ascii=False)[1:-1] in text]
 
 

@@ -56,7 +56,7 @@ def with_served(verdict: Verdict, offenders: Sequence[Operation]) -> Verdict:
         call_text(first), outcome_text(first), first.display_node or "", first=first.completed
     )
     listed = truncate_evidence([describe(each) for each in offenders]) if offenders[1:] else []
-    further = [*verdict.evidence[1:], *listed[EXAMPLES + 1 :]]
+    further = verdict.evidence[1:]
     data = verdict.data | {PERIOD: [first.invoked, last.completed or last.invoked]}
     evidence = [*verdict.evidence, *listed]
     return replace(verdict, examples=[example], evidence=evidence, further=further, data=data)

@@ -38,7 +38,6 @@ from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
-from planc_runtime.interfaces.exchange import EXAMPLES
 from planc_runtime.interfaces.unit_formatting import show, show_apart
 from planc_runtime.plan.scope import Missing
 from planc_vocabulary.measures import ERROR_MEASURES, MEASURES_BY_LABEL, METRIC
@@ -60,7 +59,8 @@ def judge_limit(claim: Limit, record: RunRecord) -> Verdict:
             verdict.data.update({CLAIMS_ERRORS: True, OUTAGE_OF: [wanted.workload, wanted.of]})
             if _needs_outage(wanted, record, compare, verdict.result):
                 verdict.data[CLAIMS_OUTAGE] = True
-        return _with_examples(verdict, wanted, record)
+        is_too_good = _is_too_good(wanted, found, limit.value, compare)
+        return _with_examples(verdict, wanted, record, is_too_good=is_too_good)
 
     return judged(check, wanted, record, claim.text, name=wanted.name)
 
@@ -73,7 +73,9 @@ def judge_tolerance(claim: Tolerated, record: RunRecord) -> Verdict:
         if target.value is None:
             return _unmeasured(claim.target, target)
         compare = partial(decide_within, share=claim.share, target=target.interval)
-        return _with_examples(_verdict(wanted, found, relation, target, compare), wanted, record)
+        verdict = _verdict(wanted, found, relation, target, compare)
+        is_too_good = _is_too_good(wanted, found, target.value, compare)
+        return _with_examples(verdict, wanted, record, is_too_good=is_too_good)
 
     return judged(check, wanted, record, claim.text)
 
@@ -107,31 +109,56 @@ def counted_errors(wanted: Measured, record: RunRecord) -> set[int]:
         return set()  # Its mark was never set.
 
 
-def _with_examples(verdict: Verdict, wanted: Measured, record: RunRecord) -> Verdict:
-    """Quote the errors that the operations of a measure got."""
+def _with_examples(
+    verdict: Verdict, wanted: Measured, record: RunRecord, *, is_too_good: bool
+) -> Verdict:
+    """Quote the requests that have broken a limit, or the errors that leave it undecided."""
     if verdict.result is Result.PASSED or wanted.of_nodes or "shares" in verdict.data:
         return verdict
-    runs = runs_of(wanted, record)
+    from planc_runtime.checkers.measures import offenders
+
+    runs, window = runs_of(wanted, record), wanted.window or Window()
     timeline, sent = runs.timeline(), with_absences(operations_of(wanted, runs).operations)
-    operations = counted(wanted.name, sent, wanted.of)
-    chosen, _ = sampled(wanted.name, operations, timeline, wanted.window or Window())
+    chosen, _ = sampled(wanted.name, counted(wanted.name, sent, wanted.of), timeline, window)
     failed = [each for each in chosen if not each.served]
+    if verdict.result is Result.FAILED:
+        spans = timeline.intervals(window)
+        if served := offenders.served_offenders(
+            wanted.name, chosen, spans, is_too_good=is_too_good
+        ):
+            return offenders.with_served(verdict, served)
+        failed = [] if is_too_good or not offenders.counts_errors(wanted.name) else failed
     if period := verdict.data.get(PERIOD):
         start, end = period[0], period[1] + timeline.settle
         failed = [o for o in failed if o.invoked <= end and start <= (o.completed or end)]
     elif failed:
         verdict.data[PERIOD] = [failed[0].invoked, failed[-1].completed or failed[-1].invoked]
-    examples = record.errors.of_operations(failed, timeline.healed)[:EXAMPLES]
-    further = verdict.evidence[1 if examples else EXAMPLES :]
-    return replace(verdict, examples=examples, further=further)
+    samples = partial(record.errors.of_operations, healed=timeline.healed)
+    return offenders.with_errors(verdict, failed, samples)
+
+
+def _best_value(wanted: Measured) -> float | None:
+    """Return what a perfect service would measure, if the measure has such a value."""
+    row = MEASURES_BY_LABEL.get(wanted.name)
+    if row is None or row.of_nodes or row.better not in ("higher", "lower"):
+        return None
+    return 0.0 if row.better == "lower" else inf if row.type in ("rate", "bandwidth") else 1.0
+
+
+def _is_too_good(
+    wanted: Measured, found: Measurement, limit: float, compare: Callable[[Bounds], Result]
+) -> bool:
+    """Return whether a value lies between a limit and perfection, which the limit forbids."""
+    if (best := _best_value(wanted)) is None or found.value is None:
+        return False
+    is_between = min(limit, best) <= found.value <= max(limit, best)
+    return is_between and compare(Bounds(best, best)) is not Result.PASSED
 
 
 def _needs_errors(wanted: Measured, compare: Callable[[Bounds], Result], result: Result) -> bool:
     """Return whether a perfect service would violate a bound that this one has not."""
-    row = MEASURES_BY_LABEL.get(wanted.name)
-    if row is None or row.of_nodes or row.better not in ("higher", "lower"):
+    if (best := _best_value(wanted)) is None:
         return False
-    best = 0.0 if row.better == "lower" else inf if row.type == "rate" else 1.0
     return result is not Result.FAILED and compare(Bounds(best, best)) is not Result.PASSED
 
 

@@ -364,5 +364,6 @@ def _workload(load: LoadStats) -> WorkloadSummary:
         ok=load.outcomes[Outcome.OK],
         fail=load.outcomes[Outcome.FAIL],
         unknown=load.outcomes[Outcome.UNKNOWN],
+        unsent=load.given_up,
         send_lag_p99=lag_p99(load),
     )
