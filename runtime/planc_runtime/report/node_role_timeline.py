@@ -106,7 +106,7 @@ class ScenarioEvents:
     def role_under(self, fault: FaultSummary, target: str) -> str | None:
         """Return the role in which a fault has met a target, or None if that is no node.
 
-        A fault may wait for a leader, and then strikes at the very time of the node's new status.
+        A fault may wait for a leader, and then begins at the very time of the node's new status.
         """
         if (lane := self.lane(target)) is None:
             return None
