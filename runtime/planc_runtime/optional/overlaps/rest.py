@@ -34,6 +34,8 @@ _Shape = frozenset[Hashable]
 class Rest:
     job_finder: JobFinder
     _seen: Counter[tuple[Entry, _Shape]] = field(default_factory=Counter)
+    _outlasted: set[tuple[Entry, _Shape]] = field(default_factory=set)
+    """The shapes that have stayed the same through the whole wait of a confirmation."""
 
     @spends(Phase.JOBS)
     async def after(
@@ -60,7 +62,8 @@ class Rest:
             await recording.follow(
                 JOB_WINDOW, until=lambda: bool(recording.changes) and lacking <= present()
             )
-        await self._until_quiet(recording, max(seconds, _QUIET))
+        is_known = (write, shape) in self._outlasted
+        await self._until_quiet(recording, _QUIET if is_known else max(seconds, _QUIET))
         late = [
             replace(each, follows_response=True)
             for each in recording.changes
@@ -72,6 +75,8 @@ class Rest:
         if late and (job.unfinished or lacking & present()):
             write.late = job
         self._seen[write, present()] += 1
+        if seconds and not late:
+            self._outlasted.add((write, shape))
         return recording.contents
 
     async def _until_quiet(self, recording: Recording, seconds: float) -> None:

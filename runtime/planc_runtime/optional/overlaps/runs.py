@@ -181,7 +181,9 @@ class Runner:
 
     async def later(self, run: Run) -> Run:
         """Read the tables of the latest run again, when a worker has had time to repair them."""
-        await self.observer.settle(self._patience([write.entry for write in run.writes]))
+        # A confirmation has let the run come to rest already.
+        writes = [] if self.is_patient else [write.entry for write in run.writes]
+        await self.observer.settle(self._patience(writes))
         return await self.reread(run)
 
     async def reread(self, run: Run) -> Run:
