@@ -194,7 +194,7 @@ SECOND_LOGIN = ExcuseRule(
 STRESS_ERRORS = ExcuseRule(
     "stress errors",
     "A measure judges the load that the plan declares, because a service may turn the bursts of "
-    "the stress run away. Errors that two overlapping requests cause before the first fault count.",
+    "the stress run away. Errors that two overlapping requests cause outside faults count.",
     "a higher `rate`",
     "error",
     "the stress run got {count} without a fault, which no measure judges; mostly {error}",

@@ -184,10 +184,16 @@ def test_replicas_get_time_to_catch_up(project, seconds, verdict):
 
 
 @pytest.mark.parametrize(("behaviour", "verdict"), [("", "passed"), ("races", "failed")])
-def test_a_crash_hides_no_errors_of_two_requests(project, behaviour, verdict):
-    body = (
-        "run traffic for 6s { at 3s crash n1 for 300ms }\n expect error rate outside faults == 0%"
-    )
+@pytest.mark.parametrize(
+    "steps",
+    [
+        "run traffic for 6s { at 3s crash n1 for 300ms }",
+        "crash n1 for 300ms\n run traffic for 8s",
+    ],
+    ids=["before it", "after it"],
+)
+def test_a_crash_hides_no_errors_of_two_requests(project, steps, behaviour, verdict):
+    body = f"{steps}\n expect error rate outside faults == 0%"
 
     check(summary_of(project, body, "race", behaviour), verdict)
 

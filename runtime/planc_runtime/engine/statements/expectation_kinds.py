@@ -15,7 +15,7 @@ from planc_runtime.engine.record.claims import Strength
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
-from planc_runtime.history.windows import Window, WindowKind
+from planc_runtime.history.windows import Window
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.call_results import DataResult, MultiNodeResult
 from planc_runtime.plan.compound_expr import Both, Negate
@@ -97,9 +97,8 @@ def limits_errors(expectation: Any) -> bool:
     return bool(names) and names <= ERROR_MEASURES
 
 
-def before_faults(limit: Binary) -> Binary:
-    """Return a comparison whose measures cover only the time before the first fault."""
-    window = Window(WindowKind.BEFORE_FAULTS)
+def in_window(limit: Binary, window: Window) -> Binary:
+    """Return a comparison whose measures cover another window."""
     left, right = (
         replace(each, window=window) if isinstance(each, Measure) else each
         for each in (limit.left, limit.right)

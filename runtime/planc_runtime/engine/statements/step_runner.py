@@ -29,11 +29,11 @@ from planc_runtime.engine.state.run_notes import UNMEASURED, RecoveryBound
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.claim_builder import ClaimBuilder, needs_checker
 from planc_runtime.engine.statements.expectation_kinds import (
-    before_faults,
     compares_data,
     concern_of,
     has_measure,
     has_property,
+    in_window,
     is_invariant,
     limits_errors,
     measures_in,
@@ -44,7 +44,7 @@ from planc_runtime.engine.statements.late_effects import LateEffects
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.statements.open_claims import OpenClaims
 from planc_runtime.engine.statements.starting_nodes import StartingNodes
-from planc_runtime.engine.summary.load_errors import has_only_race_errors
+from planc_runtime.engine.summary.load_errors import windows_of_race_errors
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.errors import UserCodeFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
@@ -510,15 +510,16 @@ class StepRunner:
         """Hold a stress run to a limit on errors, if its errors are wrong under any load."""
         if self._phases.load_since is not None or not limits_errors(expectation):
             return
-        if not has_only_race_errors(self._oplog, self._phases, self._faults):
-            return
-        verdict = await self.verdict_on(expectation, window)
-        if verdict.result is Result.FAILED and self._faults.all:
-            # A system that recovers may turn bursts away, so the earlier errors must suffice.
-            verdict = await self.verdict_on(before_faults(expectation))
-        if verdict.result is Result.FAILED:
+        for kind in windows_of_race_errors(self._oplog, self._phases, self._faults):
+            verdict = await self.verdict_on(expectation, window)
+            if verdict.result is Result.FAILED and self._faults.all:
+                # The errors that no fault explains must suffice.
+                verdict = await self.verdict_on(in_window(expectation, Window(kind)))
+            if verdict.result is not Result.FAILED:
+                continue
             cause = "the errors began when requests overlapped, and the service turned none away"
             evidence = [cause, *verdict.evidence]
             verdict = replace(verdict, evidence=evidence, kind=ResultKind.RACE_ERRORS)
             text = f"expect {describe(expectation)}"
             self._recorder.record_expectation(location, text, verdict, Concern.SERVICE)
+            return

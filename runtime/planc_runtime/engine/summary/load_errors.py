@@ -14,13 +14,14 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import REQUEST, is_stream_event, kind_of
-from planc_runtime.history.windows import SETTLE
+from planc_runtime.history.windows import SETTLE, WindowKind
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import BUSY, SERVED, ReplyClass
 from planc_runtime.plan.entities import Workload
 
 _OF_CAPACITY = (ReplyClass.ERROR, ReplyClass.MISSED_DEADLINE)
 _ERRORS = BUSY | {ReplyClass.ERROR, ReplyClass.CONNECTION_LOST}
+_UNSERVED = _ERRORS | {ReplyClass.ABORTED, ReplyClass.DENIED}
 _FEWEST_ERRORS = 3
 
 
@@ -52,7 +53,39 @@ def count_errors(oplog: OperationLog, faults: ActiveFaults) -> Counter[str]:
     )
 
 
-def has_only_race_errors(oplog: OperationLog, phases: RunPhases, faults: ActiveFaults) -> bool:
+def windows_of_race_errors(
+    oplog: OperationLog, phases: RunPhases, faults: ActiveFaults
+) -> Iterator[WindowKind]:
+    """Yield the windows whose errors only overlaps have caused."""
+    if _has_only_race_errors(oplog, phases, faults):
+        yield WindowKind.BEFORE_FAULTS
+    if faults.all and _errors_lost_races(oplog, phases, faults):
+        yield WindowKind.OUTSIDE_FAULTS
+
+
+def _errors_lost_races(oplog: OperationLog, phases: RunPhases, faults: ActiveFaults) -> bool:
+    """A service that is still recovering fails whole bursts, but most races have a winner."""
+    periods, loads = fault_periods(faults), (e for block in phases.blocks for e in block.loads)
+    if not all(overlaps_any(at, at, periods) for load in loads for at in load.turned_away):
+        return False
+    errors = [
+        (o, size)
+        for o, size in _with_concurrency(oplog.history, inf, _UNSERVED)
+        if not overlaps_any(o.invoked, o.completed or inf, periods)
+    ]
+    served = [o for o in oplog.history if o.workload and o.reply_class in SERVED]
+    starts, ends = sorted(o.invoked for o in served), sorted(o.completed or inf for o in served)
+    with_winner = sum(
+        bisect_left(starts, o.completed or inf) > bisect_right(ends, o.invoked) for o, _ in errors
+    )
+    are_internal = all(
+        o.reply_class is ReplyClass.ERROR and o.outcome is Outcome.UNKNOWN for o, _ in errors
+    )
+    needs_two = min((size for _, size in errors), default=0) == 2
+    return are_internal and needs_two and with_winner > len(errors) / 2
+
+
+def _has_only_race_errors(oplog: OperationLog, phases: RunPhases, faults: ActiveFaults) -> bool:
     """Return whether requests broke each other before any fault, and not for lack of capacity.
 
     Nothing was refused or late, the first server error hit a request that overlapped another, and
@@ -62,9 +95,7 @@ def has_only_race_errors(oplog: OperationLog, phases: RunPhases, faults: ActiveF
     loads = (load for block in phases.blocks for load in block.loads)
     if any(at < first_fault for load in loads for at in load.turned_away):
         return False
-    errors = _with_concurrency(
-        oplog.history, first_fault, _ERRORS | {ReplyClass.ABORTED, ReplyClass.DENIED}
-    )
+    errors = _with_concurrency(oplog.history, first_fault, _UNSERVED)
     is_internal = all(o.outcome is Outcome.UNKNOWN for o, _ in errors)
     sizes = [size for _, size in errors]
     return is_internal and bool(sizes) and min(sizes) <= 2 <= sizes[0]
