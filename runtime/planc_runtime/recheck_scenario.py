@@ -47,6 +47,8 @@ def _lines(summary: ScenarioSummary) -> Iterator[str]:
         yield from (f"  {line}" for line in each.measured.splitlines())
     yield from (f"inconclusive: {each}" for each in summary.reasons)
     yield from excuse_lines(summary)
-    is_told = summary.reasons or any(e.result is not Result.PASSED for e in summary.expectations)
-    because = "" if is_told or not summary.because else f": {summary.because}"
+    is_reported = summary.reasons or any(
+        e.result is not Result.PASSED for e in summary.expectations
+    )
+    because = "" if is_reported or not summary.because else f": {summary.because}"
     yield f"verdict: {summary.verdict}{because}"

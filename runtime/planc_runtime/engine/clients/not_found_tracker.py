@@ -13,7 +13,6 @@ from typing import Any
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.engine.state.operation_log import OperationLog
-from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.http_not_found import name_statuses
 from planc_runtime.history.normalize import normalize_operation
@@ -21,7 +20,7 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Client
-from planc_vocabulary.excuses import ABSENT_KEY
+from planc_vocabulary.excuses import ABSENT_KEY, Excused
 from planc_vocabulary.operation_verbs import PERSISTENT_VERBS
 
 
@@ -34,13 +33,12 @@ def is_not_found(client: Client, name: str, reply: Reply) -> bool:
 class AbsentKeys:
     """Tracker of the reads that have succeeded in a scenario, and of those assumed to work."""
 
-    def __init__(self, oplog: OperationLog, phases: RunPhases, recorder: Recorder) -> None:
-        self._recorder = recorder
+    def __init__(self, oplog: OperationLog, phases: RunPhases) -> None:
         self._oplog = oplog
         self._phases = phases
         self._working: set[tuple[Client, str]] = set()
         self._assumed: dict[tuple[Client, str], object] = {}
-        self._excused_errors: set[str | None] = set()
+        self._excused_errors: list[str | None] = []
 
     def record(self, client: Client, name: str, reply: Reply) -> None:
         """Record the reply to a call or to a final read."""
@@ -79,11 +77,11 @@ class AbsentKeys:
     def excuse(self, client: Client, name: str, reply: Reply) -> None:
         """Record that a `call` which must succeed went on after this reply."""
         self.assume(client, name, reply)
-        excuses = self._recorder.summary.excuses
-        earlier = sum(each.count for each in excuses if each.name == ABSENT_KEY.name)
-        excuses[:] = (each for each in excuses if each.name != ABSENT_KEY.name)
-        self._excused_errors.add(reply.error)
-        excuses.append(ABSENT_KEY.used(earlier + 1, statuses=name_statuses(self._excused_errors)))
+        self._excused_errors.append(reply.error)
+
+    def excuses(self) -> Iterator[Excused]:
+        if errors := self._excused_errors:
+            yield ABSENT_KEY.used(len(errors), statuses=name_statuses(set(errors)))
 
     def may_be_absent(self, client: Client, name: str, args: Sequence[Any]) -> bool:
         """Return whether a read names something that no call has stored a value in."""

@@ -39,8 +39,8 @@ class ReplicaSurvey:
         docket = self.final_reads.recorder.docket
         failed = [each for each in docket.findings if each.result is Result.FAILED]
         first_of_line = {each.heading.line: each for each in reversed(failed)}
-        told = [e for e in failed if first_of_line[e.heading.line] is e and e.verdict.witness]
-        for failure in told[:_SURVEYED]:
+        reported = [e for e in failed if first_of_line[e.heading.line] is e and e.verdict.witness]
+        for failure in reported[:_SURVEYED]:
             witness = failure.verdict.witness
             if witness and witness.read_at is not None:
                 replicas = await self._replicas(witness, witness.read_at)

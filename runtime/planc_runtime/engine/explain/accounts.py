@@ -18,7 +18,7 @@ from planc_vocabulary.result_kinds import LATE, PERIOD, UNWATCHED
 QUOTING_FIELDS = {"evidence", "data", "witness", "story"}
 
 
-def told_results(
+def reported_results(
     findings: Sequence[Finding], record: RunRecord, accounts: Accounts
 ) -> list[ExpectationSummary]:
     holdings = {each.number: each.replicas for each in record.all(Holdings)}
@@ -26,12 +26,12 @@ def told_results(
     return [
         each.shown
         if each.result is Result.PASSED
-        else _told(each, accounts, holdings.get(each.number), aftermaths.get(each.number))
+        else _reported(each, accounts, holdings.get(each.number), aftermaths.get(each.number))
         for each in findings
     ]
 
 
-def _told(
+def _reported(
     finding: Finding,
     accounts: Accounts,
     replicas: Sequence[Replica] | None,
@@ -50,7 +50,7 @@ def _told(
     if witness and replicas is not None:
         witness = replace(witness, replicas=list(replicas))
     found = _missing_write(data, replicas) if replicas else ""
-    told = shown.model_copy(
+    reported = shown.model_copy(
         update={
             "measured": "; ".join(filter(None, (found or shown.measured, outcome))),
             "symptom": LATE if is_late else shown.symptom,
@@ -61,9 +61,9 @@ def _told(
         }
     )
     if not accounts.credentials:
-        return told
-    masked = accounts.credentials.data(told.model_dump(include=QUOTING_FIELDS))
-    return ExpectationSummary.model_validate(dict(told) | masked)
+        return reported
+    masked = accounts.credentials.data(reported.model_dump(include=QUOTING_FIELDS))
+    return ExpectationSummary.model_validate(dict(reported) | masked)
 
 
 def _missing_write(counts: Mapping[str, Any], replicas: Sequence[Replica]) -> str:

@@ -68,7 +68,7 @@ class Docket:
         return other
 
     def observe(self, heading: Heading, verdict: Verdict) -> None:
-        """State what has been found at the end of the run, of which nobody has to be told."""
+        """State what has been found at the end of the run, without announcing it."""
         self.append(Stated(self.new_number(), heading, Seen(verdict), None))
 
     def new_number(self) -> int:

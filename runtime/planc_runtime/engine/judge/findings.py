@@ -1,4 +1,4 @@
-"""A claim with the verdict that stands on it."""
+"""A claim with its present verdict."""
 
 from __future__ import annotations
 

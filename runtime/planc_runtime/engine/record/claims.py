@@ -38,7 +38,7 @@ class Strength(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Heading:
-    """Where a claim stands in the plan. `ExpectationSummary` describes these fields."""
+    """Where a claim is in the plan. `ExpectationSummary` describes these fields."""
 
     line: str
     text: str

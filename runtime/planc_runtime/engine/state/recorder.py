@@ -238,7 +238,7 @@ class Recorder:
         *,
         is_block: bool = False,
     ) -> int:
-        """Add a claim to the record, and return its number. `text` stands in for a missing line."""
+        """Add a claim to the record, and return its number. `text` replaces a missing line."""
         line = self.config.line(location)
         quoted = _MARK.sub("", line.text) if isinstance(location, MarkedLocation) else line.text
         quoted = quoted.removesuffix("{").rstrip() if is_block else quoted

@@ -25,6 +25,6 @@ def _results(docket: Docket, accounts: Accounts) -> list[ExpectationSummary]:
     if all(each.result is Result.PASSED for each in findings):
         return [each.shown for each in findings]
     # Imported late, because a pass has no account.
-    from planc_runtime.engine.explain.accounts import told_results
+    from planc_runtime.engine.explain.accounts import reported_results
 
-    return told_results(findings, docket.record, accounts)
+    return reported_results(findings, docket.record, accounts)

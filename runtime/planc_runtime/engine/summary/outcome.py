@@ -226,7 +226,7 @@ class ScenarioOutcome:
         numbers = [number_of[id(each)] for each in failed]
         first_ones = [number_of[id(first)] for first, *_ in by_statement(failed)[:LISTED]]
 
-        def told(wanted: Sequence[int]) -> list[ExpectationSummary]:
+        def reported(wanted: Sequence[int]) -> list[ExpectationSummary]:
             """Return some failures with the accounts so far, on which the next ones build."""
             self.summarize()
             results = {
@@ -234,15 +234,15 @@ class ScenarioOutcome:
             }
             return [results[number] for number in wanted]
 
-        for number, first in zip(first_ones, told(first_ones), strict=True):
+        for number, first in zip(first_ones, reported(first_ones), strict=True):
             if onset := details.onset(first):
                 accounts.periods[number] = onset
-        for number, first in zip(first_ones, told(first_ones), strict=True):
+        for number, first in zip(first_ones, reported(first_ones), strict=True):
             story = accounts.stories[number] = details.story(first)
             has_operation = story.witness or story.exchanges
             periods.append(details.period(first, story) if has_operation else (0.0, inf))
-        accounts.credentials = details.credentials(told(numbers))
-        failed = told(numbers)
+        accounts.credentials = details.credentials(reported(numbers))
+        failed = reported(numbers)
         self._mention_expected_exits(periods or [(0.0, inf)])
         if failed and all(each.kind is ResultKind.RACE for each in failed):
             return  # The errors in the logs are those of all the other trials.
@@ -322,7 +322,11 @@ class ScenarioOutcome:
         for workload in dict.fromkeys(self.phases.workloads):
             summary.remarks += status_remarks(workload, self.oplog.history.operations)
             summary.remarks += failed_commands(workload, self.oplog.history.operations)
-        for each in (*self.second_logins.excuses(), *self.exits.excuses):
+        for each in (
+            *self.absent_keys.excuses(),
+            *self.second_logins.excuses(),
+            *self.exits.excuses,
+        ):
             self.recorder.excuse(each)
         self.recorder.docket.append(self.recorder.notes.comparable())
         self.summarize()

@@ -43,7 +43,7 @@ def build_requests(run: RunState, monitoring: Monitoring) -> Requests:
     client_factory = ClientFactory(
         topology, context, monitoring.user_code, controls, certificates, config, logins
     )
-    absent_keys = AbsentKeys(run.oplog, run.phases, run.recorder)
+    absent_keys = AbsentKeys(run.oplog, run.phases)
     callers = CallerHosts(topology, context, faults)
     fanout = Fanout(topology, context, run.recorder, callers)
     default_cluster = DefaultCluster(config, topology, run.recorder.summary.remarks)
