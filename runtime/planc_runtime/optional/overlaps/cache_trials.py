@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 from dataclasses import replace
 
+from planc_runtime.optional.overlaps.answers import is_broken
 from planc_runtime.optional.overlaps.cache_entries import CacheEntries
 from planc_runtime.optional.overlaps.observer import LATE_WAIT
 from planc_runtime.optional.overlaps.points import before_commits, points_of, tables_of
@@ -47,7 +48,6 @@ class CacheFill:
         self._runner, self._read, self._write = runner, read, Write(write)
         self._start = Start(max(write.works_at, read.earliest), write.needs_fresh_records)
         self._views: list[View] = []
-        self._alone: list[Run] = []
         self.entries = (read, write)
         points = (e for e in points_of(read.statements) if mentions(e.statement, tables_of(write)))
         self.pending = [Trial(Method.HOLD, Rank(Round.SECOND), e) for e in list(points)[-1:]]
@@ -66,7 +66,6 @@ class CacheFill:
             if runner.is_patient:
                 await self._cache.learn(run.stage, [self._read])
             self._views += [await self._view(run.stage) for _ in range(2)]
-        self._alone = [run]
         return runner.has_worked(run)
 
     async def attempt(self, trial: Trial) -> list[Alarm]:
@@ -99,11 +98,12 @@ class CacheFill:
         run = await runner.conclude(stage, writes, replies)
         alarm = Alarm(Harm.STALE_READ, self._read, trial, run, (), {}, order, held)
         alarms = alarm.of_violations(await runner.violations(run)) or await self._stale_read(alarm)
-        alarms += await server_errors(runner, alarm, self._alone, held_for)
+        if not any(is_broken(view[self._read]) for view in self._views):
+            alarms += await server_errors(runner, alarm, (), held_for)
         await self._empty_cache()
-        return unless_missed(
-            alarms, miss or (None if alarms or self._is_stored(run) else Needless())
-        )
+        if not (alarms or self._is_stored(run)):
+            miss = miss or Needless()
+        return unless_missed(alarms, miss)
 
     def _is_stored(self, run: Run) -> bool:
         """Without a write, no answer is old. That of the read itself may have any form."""

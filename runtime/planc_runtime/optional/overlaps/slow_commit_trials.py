@@ -61,6 +61,8 @@ class SlowCommits(Interruptions):
 
     async def _judge(self, alarm: Alarm) -> list[Alarm]:
         runner, run, held = self._runner, alarm.run, alarm.held
+        # The evidence needs the statements of the job too.
+        alarm = replace(alarm, order=[(0, each) for each in run.statements])
         if held is None or not alarm.is_acknowledged:
             return await super()._judge(alarm)
         if (undone := self._undone(run, held)) and runner.is_patient:
