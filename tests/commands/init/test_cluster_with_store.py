@@ -10,11 +10,17 @@ from tests.commands.init import coordinated_nodes
 from tests.support.launch import planc
 
 from planc.cli.main import main
+from planc.optional.hunt.plans.plan_printer import print_plan
+from planc.optional.hunt.points.scripts import Scripts
+from planc.optional.hunt.points.subjects import subjects_of
+from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.project.project import Project
+from planc.vocabulary.incidents import ALL_CRASH, NODE_ALONE, STALLED_NODE
 
 PLAN = Path("plans/cluster.plan")
 NODES = {"ids": "ids", "map": "keys", "jobs": "jobs", "cron": "cron"}
 """The function in `coordinated_nodes` for each kind of data."""
-STORE = 'service keeper {\n  python "coordinated_nodes:store"\n  ports main 6379\n}\n'
+STORE = 'service coordinator {\n  python "coordinated_nodes:store"\n  ports main 6379\n}\n'
 
 
 @pytest.fixture(autouse=True)
@@ -34,7 +40,7 @@ def write_plan(kind, mode):
     edits = {
         r'command +"node .*': f'python "coordinated_nodes:{NODES[kind]}"',
         r'use "planc/\w+" as \w+': STORE,
-        r"\w+_library\.\w+": "keeper",
+        r"\w+_library\.\w+": "coordinator",
         r'alias ".*"': 'alias "redis.test"',
         r"\{TODO\}": "data",
         r"absent when TODO": "absent when code == 404",
@@ -95,6 +101,22 @@ def test_a_copy_that_always_lags_delays_the_final_reads_only_by_its_lag():
     [summary] = Path("reports/cluster/scenarios").glob("*/summary.json")
     waits = re.findall(r"before the final reads for ([\d.]+) s", summary.read_text())
     assert 0 < max(map(float, waits)) < 2
+
+
+def test_a_hunt_knows_the_incidents_of_all_scenarios():
+    write_plan("ids", "fix")
+    bases = load_base_scenarios(Project.find(), [str(PLAN)], "sim")
+
+    planned = {incident for each in bases for incident, _ in each.library_incidents}
+    assert planned >= {NODE_ALONE, STALLED_NODE, ALL_CRASH}
+
+
+def test_a_trial_at_a_failure_point_asks_for_ids_until_another_node_can_lead():
+    write_plan("ids", "fix")
+    subject, *_ = subjects_of(load_base_scenarios(Project.find(), [str(PLAN)], "sim"), ())
+
+    text = " ".join(print_plan(Scripts(subject, None).loop(None, 1, 1)).split())
+    assert "run traffic for 5s expect history is unique-ids" in text
 
 
 @pytest.mark.parametrize(("argument", "keeps_files"), [("", False), ("-d {node.data}", True)])

@@ -12,7 +12,7 @@ pytestmark = pytest.mark.process
 
 PLAN = """plan "A lease in a store"
 
-service keeper {
+service coordinator {
   python "coordinated_nodes:store"
   ports  main 6379
 }
@@ -24,11 +24,11 @@ service counter {
 }
 
 cluster disk {
-  nodes 1 of keeper as d
+  nodes 1 of coordinator as d
 }
 
 cluster leases {
-  nodes 1 of keeper as l
+  nodes 1 of coordinator as l
   alias "redis.test"
   depends on disk
 }

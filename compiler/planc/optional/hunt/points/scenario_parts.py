@@ -29,6 +29,8 @@ from planc_vocabulary.operation_verbs import READING_VERBS
 _SOME = 3
 """The operations before the one with the fault, and the least reads after it."""
 _MAX_READS = 100
+_FAILOVER = 5.0
+"""The seconds in which another node usually takes over."""
 
 
 class ScenarioParts:
@@ -228,6 +230,9 @@ class ScenarioParts:
         # Another write would replace the value that may have been lost.
         if subject.warm_up.verb not in ("write", *READING_VERBS):
             yield replace(self.warm_up)
+        # Only a new id can repeat an old one, and a few operations may all meet a failover.
+        if any(_property_of(each) == "unique-ids" for each in checks):
+            yield self.load(_FAILOVER)
 
     def _later_flows(self) -> Iterator[Load]:
         """An interrupted flow is compared with these, whose results show whether results last."""

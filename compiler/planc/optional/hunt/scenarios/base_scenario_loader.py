@@ -198,7 +198,11 @@ def _without_repetitions(bases: list[BaseScenario], unused: dict[str, str]) -> l
         unused[base.location] = (
             f"without its faults, it is the same as {kept[essence(base)].location}"
         )
-    return list(kept.values())
+    # The opening puts off the incidents that any of them has.
+    incidents = {key: each.library_incidents for key, each in kept.items()}
+    for base in bases:
+        incidents[essence(base)] |= base.library_incidents
+    return [replace(each, library_incidents=incidents[key]) for key, each in kept.items()]
 
 
 def _plan_files(project: Project) -> list[Path]:
