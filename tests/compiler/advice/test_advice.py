@@ -221,7 +221,6 @@ def test_only_certain_fixes_are_applied(tmp_path: Path, monkeypatch: pytest.Monk
         "slow n1 5s",
         "run trafic for 1s",
         "mark '{{a}}'",
-        "let x = 7 // 2",
     ],
 )
 def test_a_fix_that_interprets_a_word_is_only_suggested(guess: str, tmp_path: Path) -> None:

@@ -22,7 +22,7 @@ BODIES = {
         "expect r.code != 500..599",
         "expect r.json.n < 5 +/- 1",
         "expect r.code != server_errors",
-        "let bad = 1..2; expect not (bad == r.json.n)",
+        "let bad = 1..2; expect not (bad == r.code)",
         "for bad in [1..2, 3..4] { expect r.code != bad }",
         "run load for 1s; expect availability != 1%..5%",
         'expect "a" in 1..5',

@@ -15,7 +15,6 @@ from planc.lint.rule_inputs import Subject
 from planc.lint.timeline import StaticTimeline
 from planc_vocabulary.operation_semantics import parse_meaning
 from planc_vocabulary.operation_verbs import PERSISTENT_VERBS, VERBS, canonical_verb
-from planc_vocabulary.phrases import some_names
 
 _WRITES = ("write", "cas", "append", "add", "increment", "enqueue", "push", "txn", "delete",
            "remove")  # fmt: skip
@@ -118,7 +117,7 @@ def _check_history(
             yield Finding(
                 statement.span,
                 "no operation of this scenario can violate this expectation, which needs one of "
-                f"{some_names(needed, 4)}",
+                f"{', '.join(needed)}",
                 label=f"the only operations are {own}",
                 help=_fix_hint(expectation, names),
             )
