@@ -56,7 +56,12 @@ tables = planc.client(
     over="sql",
     python="psycopg:connect",
     operations=[
-        planc.operation("shipments", [], planc.query("select item from shipments")),
+        planc.operation(
+            "shipments",
+            [],
+            planc.query("select item from shipments"),
+            returns=planc.var("rows"),
+        ),
     ],
     connect={
         "host": planc.var("node")["ip"],

@@ -36,6 +36,7 @@ shop = planc.client(
                 "create function ship() returns trigger language plpgsql as $$ begin\n       insert into shipments values (new.id, new.id::text::bytea, new.token, new.placed, new.id % 2); return new; end $$",
                 "create trigger ship after insert on orders for each row execute function ship()",
             ),
+            returns=planc.var("rows"),
         ),
         planc.operation(
             "place",
@@ -50,7 +51,12 @@ shop = planc.client(
             returns=planc.var("rows")[0]["token"],
             means="place(number)",
         ),
-        planc.operation("shipments", [], planc.query("select * from shipments")),
+        planc.operation(
+            "shipments",
+            [],
+            planc.query("select * from shipments"),
+            returns=planc.var("rows"),
+        ),
         planc.operation(
             "as_json",
             [],

@@ -43,6 +43,7 @@ lists = planc.client(
             "create",
             [],
             planc.query("create table lists (k text, v int)"),
+            returns=planc.var("rows"),
         ),
         planc.operation(
             "read",

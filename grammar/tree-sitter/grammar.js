@@ -268,7 +268,7 @@ module.exports = grammar({
       $.log_check,
     ),
 
-    tcp_check: $ => seq('tcp', 'on', $._port_id),
+    tcp_check: $ => seq('tcp', $.probe_port),
 
     log_check: $ => seq('log', $._expr),
 
@@ -278,15 +278,17 @@ module.exports = grammar({
       $.python_request,
     ),
 
-    http_request: $ => seq($.name, $._expr, optional(seq('on', $._port_id)), repeat($._http_option)),
+    http_request: $ => seq(optional('http'), $.name, $._expr, repeat(choice($._http_option, $.probe_port))),
 
-    _exec_request_request: $ => seq('exec', $._expr),
+    _exec_request_request: $ => seq('exec', $._expr, repeat($._time_limit)),
 
     python_request: $ => seq('python', $.text),
 
+    probe_port: $ => seq('on', choice($._port_id, seq('port', optional($._port_id)))),
+
     status_call: $ => seq('call', $.plain, '(', optional($.arguments), ')'),
 
-    grpc_probe: $ => seq('grpc', $.grpc_method, optional($._grpc_message), optional(seq('from', $.text)), optional(seq('on', $._port_id)), repeat($._grpc_option)),
+    grpc_probe: $ => seq('grpc', $.grpc_method, optional($._grpc_message), optional(seq('from', $.text)), optional($.probe_port), repeat(choice($._request_header, $._until_clause))),
 
     _plant_item: $ => choice(
       alias($._setting_env_plant_item, $.setting_env),
@@ -364,6 +366,7 @@ module.exports = grammar({
 
     _client_item: $ => choice(
       $.operation,
+      $.outcome_rule,
       $.ids_unknown,
       $.ids_fail,
       $.ids_ok,
@@ -383,7 +386,7 @@ module.exports = grammar({
       $.client_tls,
     ),
 
-    operation: $ => seq(choice($.name, $.operation_word), '(', optional($.meanings), ')', optional(seq('as', $.name)), optional($._action), repeat($._operation_option)),
+    operation: $ => seq(choice($.name, $.operation_word), '(', optional($.meanings), ')', optional(seq('as', $.name)), choice(seq($._action, repeat(choice($._operation_option, $._content, $._until_clause, $.dialogue))), repeat($._operation_option))),
 
     ids_unknown: $ => seq('unknown', 'on', $.outcomes),
 
@@ -434,15 +437,15 @@ module.exports = grammar({
       $.sql_transaction,
     ),
 
-    http_action: $ => seq($.name, $._expr, repeat($._http_option), optional($.dialogue)),
+    http_action: $ => seq(optional('http'), $.name, $._expr),
 
     redis_command: $ => seq('command', $._expr),
 
-    tcp_line: $ => seq('line', $._expr, optional(seq('until', $._expr))),
+    tcp_line: $ => seq('line', $._expr),
 
-    grpc_call: $ => seq('grpc', $.grpc_method, optional($._grpc_message), repeat($._grpc_option)),
+    grpc_call: $ => seq('grpc', $.grpc_method, optional($._grpc_message)),
 
-    _exec_request_action: $ => seq('run', $._expr),
+    _exec_request_action: $ => seq(choice('run', 'exec'), $._expr),
 
     sql_query: $ => seq('query', $._expr),
 
@@ -456,12 +459,7 @@ module.exports = grammar({
       seq('(', $._expr, ')'),
     ),
 
-    _grpc_option: $ => choice(
-      $.option_header,
-      $.option_until,
-    ),
-
-    option_header: $ => seq('header', $.header_name, $._expr),
+    _until_clause: $ => $.option_until,
 
     option_until: $ => seq('until', $._expr),
 
@@ -533,18 +531,9 @@ module.exports = grammar({
       $.dialogue_wait,
     ),
 
-    dialogue_send: $ => seq('send', $._dialogue_message, optional($._dialogue_trigger)),
+    dialogue_send: $ => seq('send', $._payload, optional($._dialogue_trigger)),
 
     dialogue_wait: $ => seq('wait', 'until', $._expr),
-
-    _dialogue_message: $ => choice(
-      $.option_json,
-      $.option_body,
-    ),
-
-    option_json: $ => seq('json', $._expr),
-
-    option_body: $ => seq('body', $._expr),
 
     _dialogue_trigger: $ => choice(
       $.option_when,
@@ -559,21 +548,20 @@ module.exports = grammar({
 
     _operation_option: $ => choice(
       $.option_returns,
-      $.option_fails,
-      $.option_unknown,
+      $._request_header,
+      $._time_limit,
+      $.outcome_rule,
       $.option_only,
       $.option_resume,
     ),
 
     option_returns: $ => seq('returns', $._expr),
 
-    option_fails: $ => seq('fails', 'when', $._expr),
-
-    option_unknown: $ => seq('unknown', 'when', $._expr),
-
     option_only: $ => seq('only', 'when', $._expr),
 
     option_resume: $ => seq('resume', $._expr, optional(seq('from', $._expr))),
+
+    outcome_rule: $ => seq(choice('fails', 'unknown'), 'when', $._expr),
 
     fault_name: $ => seq($.name, optional(seq($.name, optional($.name)))),
 
@@ -675,10 +663,9 @@ module.exports = grammar({
     forwarding: $ => seq('to', $.plain, optional(seq('on', 'port', $._port_id))),
 
     _reply_option: $ => choice(
-      $.option_json,
-      $.option_body,
+      $._payload,
+      $._request_header,
       $.option_text,
-      $.option_header,
       $.option_after,
       $.option_cut,
     ),
@@ -978,24 +965,59 @@ module.exports = grammar({
       $.exec_call,
     ),
 
-    client_call: $ => seq('call', $.plain, '(', optional($.arguments), ')', optional(seq('on', $.targets)), optional(seq('from', $._target))),
+    client_call: $ => seq('call', $.plain, '(', optional($.arguments), ')', repeat(choice($._route, $._request_header, $._time_limit))),
 
-    http_call: $ => seq('http', $.name, $._expr, repeat($._http_option), optional(seq('from', $._target))),
+    http_call: $ => seq('http', $.name, $._expr, repeat(choice($._route, $._http_option))),
 
-    exec_call: $ => seq('exec', $._operand, 'on', $.targets),
+    exec_call: $ => seq('exec', $._operand, repeat($._time_limit), $._called_nodes, repeat($._time_limit)),
+
+    _route: $ => choice(
+      $._called_nodes,
+      $.option_port,
+      $.option_origin,
+    ),
+
+    option_port: $ => seq('on', 'port', $._port_id),
+
+    option_origin: $ => seq('from', $._target),
+
+    _called_nodes: $ => $.option_on,
+
+    option_on: $ => seq('on', $.targets),
 
     _http_option: $ => choice(
-      $.option_header,
-      $.option_json,
-      $.option_body,
+      $._request_header,
+      $._time_limit,
+      $._content,
+    ),
+
+    _content: $ => choice(
+      $._payload,
       $.option_form,
       $.option_multipart,
-      $.option_timeout,
+      $.option_query,
     ),
 
     option_form: $ => seq('form', $._expr),
 
     option_multipart: $ => seq('multipart', $._expr),
+
+    option_query: $ => seq('query', $._expr),
+
+    _payload: $ => choice(
+      $.option_json,
+      $.option_body,
+    ),
+
+    option_json: $ => seq('json', $._expr),
+
+    option_body: $ => seq('body', $._expr),
+
+    _request_header: $ => $.option_header,
+
+    option_header: $ => seq('header', $.header_name, $._expr),
+
+    _time_limit: $ => $.option_timeout,
 
     option_timeout: $ => seq('timeout', $._expr),
 
@@ -1023,11 +1045,11 @@ module.exports = grammar({
       $.ends_late,
     ),
 
-    ends_with: $ => seq($._asking, 'has', $._expr),
+    ends_with: $ => seq(choice($._asking, $.python_call), 'has', $._expr),
 
-    ends_badly: $ => seq($._asking, 'fails'),
+    ends_badly: $ => seq(choice($._asking, $.python_call), 'fails'),
 
-    ends_late: $ => seq($._asking, 'times', 'out'),
+    ends_late: $ => seq(choice($._asking, $.python_call), 'times', 'out'),
 
     fault: $ => seq($._fault_words, repeat($._fault_option)),
 
@@ -1196,8 +1218,6 @@ module.exports = grammar({
 
     option_for: $ => seq('for', $._expr),
 
-    option_port: $ => seq('on', 'port', $._port_id),
-
     _trigger: $ => $.option_step,
 
     option_step: $ => seq($._step_side, choice('it', $._target), $._step_verb, $._expr, optional(seq('to', $.targets)), optional(seq('occurrence', $._expr))),
@@ -1298,9 +1318,9 @@ module.exports = grammar({
 
     expect_reached: $ => seq('reached', $._operand, optional(seq('of', $.targets)), optional($._window)),
 
-    expect_appears: $ => seq('every', 'acknowledged', $.selection, optional($._operation_id), 'appears', $._multiplicity, 'in', $._asking, 'within', $._operand, optional(seq('and', 'nothing', 'else'))),
+    expect_appears: $ => seq('every', 'acknowledged', $.selection, optional($._operation_id), 'appears', $._multiplicity, 'in', choice($._asking, $._expr), 'within', $._operand, optional(seq('and', 'nothing', 'else'))),
 
-    expect_never_appears: $ => seq('no', 'acknowledged', $.selection, optional($._operation_id), 'appears', 'in', $._asking, 'within', $._expr),
+    expect_never_appears: $ => seq('no', 'acknowledged', $.selection, optional($._operation_id), 'appears', 'in', choice($._asking, $._expr), 'within', $._expr),
 
     expect_agrees: $ => seq($._asking, 'agrees', 'with', $._asking, optional($._compared_keys), 'within', $._expr),
 
@@ -1692,6 +1712,7 @@ module.exports = grammar({
       'lease',
       'ok',
       'cookies',
+      'fails',
     ),
 
     variable_word: $ => 'from',

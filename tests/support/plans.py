@@ -113,6 +113,15 @@ _DECLARATIONS = (
 )
 
 
+_CLAUSES_OF_ACTIONS = {
+    "http_action": {"request_header", "time_limit", "content", "dialogue"},
+    "grpc_call": {"request_header", "until_clause"},
+    "tcp_line": {"until_clause"},
+    "exec_request": {"time_limit"},
+}
+_CLAUSES = {"route", "probe_port"}.union(*_CLAUSES_OF_ACTIONS.values())
+
+
 _DEEPEST = 60
 """The maximum nesting of rules. A parenthesized expression takes ten levels."""
 
@@ -176,6 +185,7 @@ class _Sentence:
         self.fields = 0
         self.level = 0
         self.has_default = False
+        self.action = ""
         self.grammar = grammar()
 
     def rule(self, name: str) -> str:
@@ -189,17 +199,26 @@ class _Sentence:
     def _derived(self, name: str) -> str:
         expansions = self.grammar.rules[name]
         self.budget -= 1
+        if name == "client_item":
+            self.action = ""
+        elif name == "operation_option" or name.startswith("__client_item"):
+            foreign = _CLAUSES - _CLAUSES_OF_ACTIONS.get(self.action, set())
+            expansions = [each for each in expansions if foreign.isdisjoint(each[1])]
         if name == "meant" and self.has_default:
             # The parameters with defaults come last.
             expansions = [each for each in expansions if "EQUAL" in each[1]]
         elif self.budget <= 0 or self.level > _DEEPEST:
-            depth = self.grammar.depths[name]
+            depth = min(self.grammar.depth(each[1]) for each in expansions)
             expansions = [each for each in expansions if self.grammar.depth(each[1]) == depth]
         method, symbols = self.draw(st.sampled_from(expansions))
         self.has_default |= name == "meant" and "EQUAL" in symbols
         if method == "cases":
             return self._cases()
-        options = [each for each in symbols if each.endswith("_option")]
+        if name == "action":
+            self.action = method
+        if method == "exec_call" and symbols[2].startswith("__"):
+            symbols = symbols[:4]  # A second `timeout` would be an error.
+        options = [each for each in symbols if each.endswith("_option") or each in _CLAUSES]
         if name.startswith("__") and options:
             symbols = options[:1]
         return self.symbols(method, symbols)

@@ -31,17 +31,23 @@ def resolve_condition(
     resolved = calls.call(node.call, scope)
     if resolved is None:
         return calls.resolver.placeholder(node.span)
-    if isinstance(resolved, m.ExecCall) and node.form == "late":
-        calls.problems.report(
-            "never-late",
-            node.span,
-            "a command cannot time out, because planc waits until it exits",
-            help='put the timeout in the command: exec "timeout 2 COMMAND" on NODE fails',
-        )
+    if node.form == "late":
+        _check_can_time_out(calls, resolved)
     has = None
     if node.has is not None:
         has = resolve_has(calls, node.has, response_scope(calls, resolved, scope, is_timed=True))
     return m.CallOutcome(span=node.span, call=resolved, form=node.form, has=has)
+
+
+def _check_can_time_out(calls: CallResolver, call: m.Call) -> None:
+    if isinstance(call, m.ExecCall) and call.timeout is None:
+        message = "without a `timeout`, planc waits until a command exits"
+        help = 'add one: exec "COMMAND" on NODE timeout 2s times out'
+        calls.problems.report("never-late", call.span, message, help=help)
+    elif isinstance(call, m.PythonCall):
+        message = "a Python function cannot time out, because planc cannot interrupt it"
+        help = "give the function a deadline of its own, and check what it returns"
+        calls.problems.report("never-late", call.span, message, help=help)
 
 
 def resolve_has(calls: CallResolver, node: n.Expr, scope: FieldScope) -> m.Expression:
@@ -64,6 +70,8 @@ def response_scope(
             names, types = (*HTTP_RESULT, "error"), RESPONSE_FIELD_TYPES
         case m.ExecCall():
             names, types = EXEC_RESULT, RESPONSE_FIELD_TYPES
+        case m.PythonCall():
+            names = ("value", "error", LATENCY_FIELD)
         case m.ClientCall():
             value = () if calls.returns_nothing(resolved) else ("value",)
             names = (*value, *_OUTCOME_FIELDS, *calls.response_fields(resolved))

@@ -11,7 +11,7 @@ from planc import model as m
 from planc.analysis.command_resolver import command
 from planc.analysis.constant_folding import known, value_of
 from planc.analysis.expression_resolver import ExpressionResolver
-from planc.analysis.form_resolver import with_form
+from planc.analysis.form_resolver import with_form, with_query
 from planc.analysis.hidden_field_checks import FieldScope
 from planc.analysis.http_methods import is_http_method
 from planc.analysis.implied_declarations import home_of
@@ -24,6 +24,7 @@ from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc.syntax.traversal import with_fields
 from planc.vocabulary.keywords import HTTP_METHODS
 from planc_vocabulary.host_name_pattern import HOST_HELP, HOST_NAME
 from planc_vocabulary.protocols import PROTOCOLS, get_protocol
@@ -96,9 +97,7 @@ class CallResolver:
             case n.ClientCall():
                 return self.with_home(self.client_call(node, scope), node, scope)
             case n.HttpCall():
-                request = self.http(node, scope)
-                self.check_url(request.url)
-                return request
+                return self.http_step(node, scope)
             case n.ExecCall():
                 return self.exec(node, scope)
             case n.PythonCall():
@@ -162,6 +161,11 @@ class CallResolver:
         if reference is None or not isinstance(client, m.Client):
             return None
         self.check_operation(client, node.operation, len(arguments))
+        if node.headers and client.over != "http":
+            message = f"only a call over http takes a header, but `{client.name}` is over "
+            help = "pass the value as an argument of the operation"
+            span = node.headers[0][0].span
+            self.problems.report("foreign-setting", span, message + client.over, help=help)
         if on is not None:
             self.check_client_port(client, self.resolver.names.services(on), node.client.span)
         return m.ClientCall(
@@ -171,7 +175,14 @@ class CallResolver:
             arguments=arguments,
             on=on,
             origin=self.origin(node.origin, scope),
+            headers=self.headers(node.headers, scope),
+            timeout=self.timeout(node.timeout, scope),
         )
+
+    def timeout(self, node: n.Expr | None, scope: Scope) -> m.Expression | None:
+        if node is None:
+            return None
+        return self.resolver.amount(node, scope, "duration", "the timeout", positive=True)
 
     def with_home(
         self, call: m.ClientCall | None, node: n.ClientCall, scope: Scope
@@ -246,19 +257,14 @@ class CallResolver:
         resolver = self.resolver
         if node.port is not None:
             self.check_port(node.port, ports)
-        timeout = (
-            resolver.amount(node.timeout, scope, "duration", "the timeout", positive=True)
-            if node.timeout
-            else None
-        )
         call = m.HttpCall(
             span=node.span,
             method=self.method(node, scope),
-            url=self.url(node.url, scope),
+            url=with_query(resolver, node, self.url(node.url, scope), scope),
             headers=self.headers(node.headers, scope),
             json_body=resolver.json(node.json, scope) if node.json else None,
             body=resolver.inserted(node.body, scope) if node.body else None,
-            timeout=timeout,
+            timeout=self.timeout(node.timeout, scope),
             port=node.port.id if node.port else None,
             origin=self.origin(node.origin, scope),
         )
@@ -299,16 +305,30 @@ class CallResolver:
         )
         return self.resolver.placeholder(node.span)
 
-    def check_url(self, url: m.Expression) -> None:
-        """Require an absolute URL, because a scenario's request has no implied node."""
+    def http_step(self, node: n.HttpCall, scope: Scope) -> m.HttpCall | None:
+        """Resolve the request of a step. A path becomes a URL of the node that gets it."""
+        request = self.http(with_fields(node, port=None), scope)
+        url = request.url
         first = url.parts[0] if isinstance(url, m.Template) else getattr(url, "value", None)
-        if isinstance(first, str) and not first.startswith(("http://", "https://")):
+        is_literal, has_target = isinstance(first, str), bool(node.on or node.port)
+        if str(first).startswith("/") if is_literal else has_target:
+            from planc.analysis.path_targets import address_for
+
+            address = address_for(self.resolver, node, scope)
+            parts = url.parts if isinstance(url, m.Template) else (str(first),)
+            if address is None:
+                return None
+            return request.changed(
+                url=m.Template(span=url.span, type="text", parts=(address, *parts))
+            )
+        if is_literal and (has_target or not str(first).startswith(("http://", "https://"))):
             self.problems.report(
                 "relative-url",
                 url.span,
-                "a request in a scenario needs an absolute URL",
-                help='write "{url(CLUSTER, PORT)}/path" or "http://..."',
+                "`on` needs a path" if has_target else "this is neither a path nor a URL",
+                help='write "/path", or a whole URL such as "http://host/path" without `on`',
             )
+        return request
 
     def check_port(self, name: n.Name, ports: tuple[str, ...]) -> None:
         if name.id not in ports and not name.id.isdecimal() and not self.unsure:
@@ -326,6 +346,7 @@ class CallResolver:
             span=node.span,
             command=command(self.resolver, node.command, scope, "a command"),
             on=self.resolver.functions.nodes(node.on, scope) if node.on else None,
+            timeout=self.timeout(node.timeout, scope),
         )
 
     def python(self, node: n.PythonCall, scope: Scope) -> m.PythonCall:

@@ -49,6 +49,18 @@ def _positions(line: n.Operation, request: m.Action | m.Flow | None) -> Paramete
     return module_for(line.action.form).parameter_positions(request)
 
 
+def _parameters(line: n.Operation) -> dict[str, Local]:
+    return {each.id: Local("parameter", "any", each.span) for each in line.parameters}
+
+
+def _joined(op: str, *conditions: m.Expression | None) -> m.Expression | None:
+    """Join the conditions that are present with `and` or `or`."""
+    given = tuple(each for each in conditions if each is not None)
+    if len(given) < 2:
+        return next(iter(given), None)
+    return m.Operator(span=given[0].span, type="bool", op=op, operands=given)
+
+
 def client(resolver: ExpressionResolver, symbol: Symbol) -> m.Client:
     assert isinstance(symbol.node, n.Client)
     check_port(symbol)
@@ -71,6 +83,7 @@ class _ClientResolver:
         self.scope = Scope(symbol.file, {}, incomplete=self.body.broken or self.unknown_protocol)
         self.logs_in_once = any(each.once for each in self.body.every(n.ClientToken))
         self.has_jar = False
+        self.library = sql_client_resolver.library_client(symbol, self.body)
 
     def model(self) -> m.Client:
         node = self.node
@@ -125,7 +138,9 @@ class _ClientResolver:
         """Return the SQL-specific fields. Report SQL settings in a client of another protocol."""
         if self.node.protocol == "sql":
             return {
-                "connect": sql_client_resolver.connect(self.body, self.node, self.scope),
+                "connect": sql_client_resolver.connect(
+                    self.body, self.node, self.scope, self.library
+                ),
                 "isolation": sql_client_resolver.isolation(self.body, self.scope),
             }
         has_connect = self.node.protocol == "redis"
@@ -169,7 +184,7 @@ class _ClientResolver:
 
     def python(self) -> str | None:
         if self.node.protocol == "sql":
-            return sql_client_resolver.driver(self.body, self.node)
+            return sql_client_resolver.driver(self.body, self.symbol, self.library)
         reference = self.node.reference
         if self.node.protocol == "python" and reference is None:
             self.body.missing(
@@ -224,7 +239,8 @@ class _ClientResolver:
                 f"{self.body.what} has no operations",
                 f"add an operation, which is {self.protocol.operation}: {self.protocol.example}",
             )
-        resolved = [self.operation(line) for line in lines]
+        rules = self.outcome_rules(self.scope)
+        resolved = [self.with_rules(self.operation(line), line, rules) for line in lines]
         check_verbs_and_roles(self.problems, lines)
         shapes = [
             shape(line, _positions(line, each.action))
@@ -232,13 +248,15 @@ class _ClientResolver:
         ]
         semantics = infer_semantics(shapes)
         return tuple(
-            each.changed(means=str(means), unique=unique_parameters(line, means, lines))
+            sql_client_resolver.with_rows(
+                each.changed(means=str(means), unique=unique_parameters(line, means, lines))
+            )
             for each, line, means in zip(resolved, lines, semantics, strict=True)
         )
 
     def operation(self, line: n.Operation) -> m.Operation:
         self.body.unique(line.parameters, f"`{line.name.id}` declares the parameter")
-        names = {each.id: Local("parameter", "any", each.span) for each in line.parameters}
+        names = _parameters(line)
         scope = self.scope.inner(names)
         if self.node.protocol == "exec":
             scope = self.command_scope().inner(names)
@@ -341,6 +359,37 @@ class _ClientResolver:
                     "success nor failure",
                 )
         return tuple(name.id for name in fail), tuple(name.id for name in unknown)
+
+    def outcome_rules(self, scope: Scope) -> dict[str, m.Expression | None]:
+        """Resolve the client's `fails when` and `unknown when`. Lines with one word add up."""
+        rules: dict[str, m.Expression | None] = {"fails": None, "unknown": None}
+        for line in self.body.every(n.OutcomeRule):
+            if self.protocol.answers:
+                found = self.when(line.condition, self.response_scope(scope))
+                rules[line.word] = _joined("or", rules[line.word], found)
+            else:
+                message = f"this client has no response for `{line.word} when` to test"
+                help = "remove the line, and let the client's code decide the outcome"
+                self.problems.report("foreign-setting", line.span, message, help=help)
+        return rules
+
+    def with_rules(
+        self, operation: m.Operation, line: n.Operation, rules: dict[str, m.Expression | None]
+    ) -> m.Operation:
+        """Add the client's conditions to an operation. Its own `fails when` goes before them."""
+        if not any(rules.values()) or isinstance(operation.action, m.Flow):
+            return operation
+        if not set(operation.parameters).isdisjoint(self.protocol.answer):
+            # A parameter hides the field of its name, which is reported if a condition reads it.
+            rules = self.outcome_rules(self.scope.inner(_parameters(line)))
+        unknown, fails = rules["unknown"], operation.fails_when
+        if unknown is not None and fails is not None:
+            is_open = m.Operator(span=fails.span, type="bool", op="not", operands=(fails,))
+            unknown = _joined("and", unknown, is_open)
+        return operation.changed(
+            fails_when=_joined("or", fails, rules["fails"]),
+            unknown_when=_joined("or", operation.unknown_when, unknown),
+        )
 
     def absent_when(self) -> m.Expression | None:
         node = self.body.setting("absent")

@@ -25,7 +25,11 @@ class CrossServiceResolver:
 
     def appears(self, node: n.ExpectAppears, scope: Scope) -> m.Expectation:
         selection, operation = self.selection(node.selection, scope)
-        query = self.calls.call(node.query, _for_lookup(scope, operation))
+        query = (
+            self.calls.call(node.query, _for_lookup(scope, operation))
+            if isinstance(node.query, n.AnyCall)
+            else self.resolver.typed(node.query, scope, "list", "the rows after `in`")
+        )
         within = self.bound(node.within, scope)
         if selection is None or operation is None:
             return self.invalid(node)

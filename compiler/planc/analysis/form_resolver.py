@@ -1,4 +1,4 @@
-"""Semantic analysis of `form` and `multipart`, which become a body and its Content-Type."""
+"""Semantic analysis of `form`, `multipart` and `query`, which encode records in a request."""
 
 from __future__ import annotations
 
@@ -34,14 +34,32 @@ def with_form(
             f"the request has another body besides `{kind}`",
             help="keep one of `json`, `body`, `form` and `multipart`",
         )
-    if isinstance(fields, n.ListLiteral):
-        records = tuple(_record(resolver, each, scope, kind) for each in fields.items)
-        argument: m.Expression = m.ListOf(span=span, type="list", items=records)
-    else:
-        argument = _record(resolver, fields, scope, kind)
+    argument = _records(resolver, fields, scope, kind)
     body = m.Apply(span=span, type="text", function=f"{kind}_body", arguments=(argument,))
     content_type = (_text("Content-Type", span), _text(MEDIA_TYPES[kind], span))
     return call.changed(body=body, headers=(content_type, *call.headers))
+
+
+def with_query(
+    resolver: ExpressionResolver, node: n.HttpCall, url: m.Expression, scope: Scope
+) -> m.Expression:
+    """Append the fields of `query` to a path or a URL, encoded as those of a form."""
+    if node.query is None:
+        return url
+    fields = _records(resolver, node.query, scope, "query")
+    encoded = m.Apply(span=fields.span, type="text", function="form_body", arguments=(fields,))
+    parts = url.parts if isinstance(url, m.Template) else (str(constant_folding.value_of(url)),)
+    has_query = any(isinstance(each, str) and "?" in each for each in parts)
+    return m.Template(
+        span=url.span, type="text", parts=(*parts, "&" if has_query else "?", encoded)
+    )
+
+
+def _records(resolver: ExpressionResolver, node: n.Expr, scope: Scope, kind: str) -> m.Expression:
+    if not isinstance(node, n.ListLiteral):
+        return _record(resolver, node, scope, kind)
+    records = tuple(_record(resolver, each, scope, kind) for each in node.items)
+    return m.ListOf(span=node.span, type="list", items=records)
 
 
 def _record(resolver: ExpressionResolver, node: n.Expr, scope: Scope, kind: str) -> m.Expression:

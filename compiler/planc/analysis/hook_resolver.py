@@ -34,6 +34,10 @@ def hooks(
 
 def _check(body: SettingsBlock, line: n.Hook) -> None:
     name, problems = line.name.id, body.problems
+    for each in (line.request, line.undo):
+        if isinstance(each, n.ExecCall) and each.timeout:
+            message = "the command of a hook takes no `timeout`: a fault must not be half applied"
+            problems.report("bad-hook", each.timeout.span, message, help="remove the `timeout`")
     if name in HOOKS and not line.has_undo:
         return
     if not line.has_undo and nearest(name, HOOKS):

@@ -16,7 +16,7 @@ from planc.syntax.traversal import walk, written_name
 from planc_vocabulary.phrases import backquoted, join_words
 from planc_vocabulary.port_selection import having_port
 
-_HTTP = "http"
+HTTP_PORT = "http"
 _Clusters = dict[str, Symbol]
 """Clusters by the names that they have in one file."""
 
@@ -124,6 +124,8 @@ def port_of(client: Symbol) -> str | None:
 def _possible_ports(client: Symbol) -> list[str]:
     node, file = client.node, client.file
     assert isinstance(node, n.Client)
+    if not node.port and node.reference is None and len(found := sql_templates(client)) == 1:
+        return _possible_ports(found[0])
     if node.port or node.has_over:
         return [node.port.id] if node.port else []
     groups = [list(each.values()) for each in _candidates(client.name, file)]
@@ -132,8 +134,41 @@ def _possible_ports(client: Symbol) -> list[str]:
         groups = [[each for each in file.visible() if each.kind == "service"]]
     for group in groups:
         if ports := list(dict.fromkeys(port for each in group for port in ports_of(each))):
-            return [_HTTP] if _HTTP in ports else ports
-    return [] if any(groups) else [_HTTP]
+            return [HTTP_PORT] if HTTP_PORT in ports else ports
+    return [] if any(groups) else [HTTP_PORT]
+
+
+def clusters_for_paths(file: FileSymbols, port: str | None) -> list[str]:
+    """Return the clusters to which a step without `on` could send a path, as a client would."""
+    for group in _candidates("", file):
+        fitting = having_port(group.items(), port or HTTP_PORT, lambda each: ports_of(each[1]))
+        if names := [name for name, _ in fitting] or ([] if port else list(group)):
+            return names
+    return []
+
+
+def sql_templates(client: Symbol) -> list[Symbol]:
+    """Return the clients from which an SQL client could take its driver and its connection.
+
+    A library offers them with a client that has a driver and no operations.
+    """
+    node, file = client.node, client.file
+    assert isinstance(node, n.Client)
+    if node.protocol != "sql":
+        return []
+    libraries = (*file.used, *file.aliases.values())
+    symbols = dict.fromkeys(each for library in libraries for each in library.visible())
+    found = [each for each in symbols if _is_template_for(node, each.node)]
+    homes = home_of(client.name, file).values() or file.all_clusters().values()
+    files = {service.file.path for cluster in homes for service in _services_of(cluster)}
+    return [each for each in found if each.file.path in files] or found
+
+
+def _is_template_for(client: n.Client, other: n.Node) -> bool:
+    if not isinstance(other, n.Client) or other.protocol != "sql" or other.reference is None:
+        return False
+    has_operations = any(isinstance(each, n.Operation) for each in other.body)
+    return not has_operations and client.reference in (None, other.reference)
 
 
 def is_port_ambiguous(client: Symbol) -> bool:

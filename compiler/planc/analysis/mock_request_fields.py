@@ -8,7 +8,7 @@ from planc.analysis.name_hints import write_instead
 from planc.analysis.name_resolution import name_span
 from planc.syntax import nodes as n
 
-_PLAIN_FIELDS = ("method", "path", "query", "text", "at")
+_PLAIN_FIELDS = ("method", "path", "query", "text", "at", "code", "status", "outcome", "latency")
 _FIELDS = (*_PLAIN_FIELDS, "headers", "json")
 _WORDS_FOR_COUNT = ("length", "len", "size", "count")
 

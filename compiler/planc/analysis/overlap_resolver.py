@@ -49,6 +49,12 @@ def explore_together(
 
 def _check_step(resolver: ExpressionResolver, step: n.Statement) -> None:
     match step:
+        case n.Let(value=n.ClientCall() as own) | n.CallStatement(call=n.ClientCall() as own):
+            if own.headers or own.timeout:
+                message = "a call inside `explore together` takes no `header` and no `timeout`"
+                help = "declare it in the operation"
+                resolver.problems.report("misplaced-step", own.span, message, help=help)
+            return
         case n.Let(value=call) | n.CallStatement(call=call):
             if not isinstance(call, n.HttpCall | n.ExecCall | n.PythonCall):
                 return

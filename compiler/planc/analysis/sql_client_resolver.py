@@ -8,10 +8,13 @@ import re
 
 from planc import model as m
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.implied_declarations import sql_templates
 from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
+from planc.analysis.symbol_tables import Symbol
 from planc.analysis.tls_settings_resolver import tls_words
 from planc.syntax import nodes as n
+from planc_vocabulary.operation_verbs import VERBS
 
 _MODULE = re.compile(r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)*", re.ASCII)
 _FIELDS = (
@@ -31,14 +34,37 @@ _NODE = Local("word", "any", fields=_FIELDS, what="field of the node")
 """The fields of the target node that connection arguments can use."""
 
 
-def driver(body: SettingsBlock, node: n.Client) -> str | None:
+def library_client(symbol: Symbol, body: SettingsBlock) -> m.Client | None:
+    """Return the client of a library that supplies a missing driver or a missing `connect`."""
+    assert isinstance(symbol.node, n.Client)
+    if symbol.node.reference is not None and body.settings("connect"):
+        return None
+    found = sql_templates(symbol)
+    model = body.resolver.names.model(found[0].key) if len(found) == 1 else None
+    return model if isinstance(model, m.Client) else None
+
+
+def with_rows(operation: m.Operation) -> m.Operation:
+    """Let a query return its rows, unless a checker would take them for the value of a key."""
+    action = operation.action
+    if operation.returns or not isinstance(action, m.SqlQuery) or operation.meaning.verb in VERBS:
+        return operation
+    rows = m.Reference(span=action.span, type="any", name="rows", means="word")
+    return operation.changed(returns=rows)
+
+
+def driver(body: SettingsBlock, symbol: Symbol, library: m.Client | None) -> str | None:
     """Return a reference to the `connect` function of a Python DB-API (PEP 249) driver."""
+    node = symbol.node
+    assert isinstance(node, n.Client)
+    if node.reference is None and library is not None:
+        return library.python
     if node.reference is None:
         body.missing(
             "no-driver",
             node.span,
-            "a client over SQL must name its driver",
-            'write `over sql "psycopg"`, or name another Python DB-API module',
+            "this SQL client names no driver, and no single library of the plan supplies one",
+            'write `over sql "psycopg"` or another Python DB-API module, or `use "planc/postgres"`',
         )
         return None
     name = body.resolver.plain(node.reference, "the driver")
@@ -55,9 +81,9 @@ def driver(body: SettingsBlock, node: n.Client) -> str | None:
 
 
 def connect(
-    body: SettingsBlock, node: n.Client, scope: Scope
+    body: SettingsBlock, node: n.Client, scope: Scope, library: m.Client | None = None
 ) -> tuple[tuple[str, m.Expression], ...]:
-    """Resolve the arguments of the driver's `connect` function."""
+    """Resolve the arguments of the driver's `connect` function, which replace the library's."""
     lines = body.settings("connect")
     given = [each for line in lines for each in line.arguments if isinstance(each, n.Named)]
     body.unique([each.name for each in given], "`connect` sets")
@@ -67,7 +93,7 @@ def connect(
                 message = f"a client over redis has no connection setting `{each.name.id}`"
                 help = 'write `connect password "..."`, and optionally `user "..."`'
                 body.problems.report("foreign-setting", each.name.span, message, help=help)
-    elif not lines:
+    elif not lines and library is None and node.reference is not None:
         body.missing(
             "no-connect",
             node.name.span,
@@ -76,7 +102,8 @@ def connect(
             'user "postgres"',
         )
     inner = scope.inner({"node": _NODE}).inner(tls_words(scope.file))
-    return tuple((each.name.id, body.resolver.analyse(each.value, inner)) for each in given)
+    own = {each.name.id: body.resolver.analyse(each.value, inner) for each in given}
+    return tuple((dict(library.connect if library else ()) | own).items())
 
 
 def isolation(body: SettingsBlock, scope: Scope) -> m.Expression | None:

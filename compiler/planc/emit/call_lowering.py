@@ -28,7 +28,7 @@ def request(exprs: Expressions, node: m.Probe | m.Action) -> Code:
         case m.HttpCall():
             return planc("http", *http_arguments(exprs, node))
         case m.ExecCall(command=text, on=on):
-            return planc("command", exprs.lower(text), *exprs.options(on=on))
+            return planc("command", exprs.lower(text), *exprs.options(on=on, timeout=node.timeout))
         case m.PythonCall():
             return python(exprs, node)
         case m.TcpOpen(port=port):
@@ -149,12 +149,16 @@ def step(exprs: Expressions, node: m.Call) -> tuple[str, list[Argument]]:
             arguments += [exprs.lower(each) for each in node.arguments]
             return "call", [
                 *map(Argument, arguments),
-                *exprs.options(on=node.on, origin=node.origin),
+                *exprs.options(on=node.on, origin=node.origin, timeout=node.timeout),
+                *([keyword("headers", headers(exprs, node.headers))] if node.headers else []),
             ]
         case m.HttpCall():
             return "http", http_arguments(exprs, node)
         case m.ExecCall(command=text, on=on):
-            return "exec", [Argument(exprs.lower(text)), *exprs.options(on=on)]
+            return "exec", [
+                Argument(exprs.lower(text)),
+                *exprs.options(on=on, timeout=node.timeout),
+            ]
         case m.PythonCall(reference=reference, arguments=given):
             lowered = [Argument(exprs.lower(each)) for each in given]
             return "python", [Argument(Constant(reference)), *lowered]
@@ -164,7 +168,7 @@ def condition(exprs: Expressions, node: m.Condition) -> Code:
     """Lower an awaited or expected condition, which is an expression or a call outcome."""
     if not isinstance(node, m.CallOutcome):
         return exprs.lower(node)
-    if isinstance(node.call, m.PythonCall):
+    if isinstance(node.call, m.PythonCall) and node.form == "ok":
         return python(exprs, node.call)
     has = [exprs.lower(node.has)] if node.has else []
     return planc(_OUTCOME_FUNCTIONS[node.form], in_action(exprs, node.call), *has)

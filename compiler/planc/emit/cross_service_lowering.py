@@ -13,7 +13,7 @@ def appears(exprs: Expressions, node: m.ExpectAppears) -> Code:
         "appears",
         _selection(exprs, node.selection),
         Constant(node.times),
-        in_action(exprs, node.query),
+        in_action(exprs, node.query) if isinstance(node.query, m.Call) else exprs.lower(node.query),
         keyword("per" if node.shared_ids else "by", exprs.lower(node.id)),
         keyword("within", exprs.number(node.within)),
         *_flag("nothing_else", node.nothing_else),

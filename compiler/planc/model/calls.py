@@ -20,6 +20,8 @@ class ClientCall(Item):
     on: Expression | None = None
     origin: Expression | None = None
     """The node or named host from which the call is sent."""
+    headers: tuple[tuple[Expression, Expression], ...] = ()
+    timeout: Expression | None = None
 
 
 class HttpCall(Item):
@@ -40,6 +42,7 @@ class ExecCall(Item):
     kind: Literal["exec"] = "exec"
     command: Expression
     on: Expression | None = None
+    timeout: Expression | None = None
 
 
 class TcpOpen(Item):

@@ -27,13 +27,14 @@ class ExpectAppears(Item):
     """True for `per`: the operations with one id are attempts of a single request."""
     times: str
     """One of "exactly once", "at least once", "at most once" and, for `no`, "never"."""
-    query: Call
+    query: Call | Expression
+    """A call that returns the rows, or a list of them."""
     within: Expression
     nothing_else: bool = False
 
     @property
     def calls(self) -> tuple[Call, ...]:
-        return (self.query,)
+        return (self.query,) if isinstance(self.query, Call) else ()
 
 
 class ExpectAgrees(Item):

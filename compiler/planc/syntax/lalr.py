@@ -58,6 +58,7 @@ class LalrParser:
 
     def __init__(self, lexer: Lexer, builder: Builder, rule: str) -> None:
         self.lexer = lexer
+        lexer.accepts = self.accepts
         lark_state: Any = _LARK.parse_interactive("", start=rule).parser_state
         self._lark = lark_state
         self.states: list[int] = self._lark.state_stack

@@ -8,6 +8,7 @@ a statement, which `{` opens a record, and where a string with nested interpolat
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 
 from planc.diagnostics.diagnostic import Diagnostic
 from planc.source.file import SourceFile
@@ -77,6 +78,11 @@ not.
 """
 
 _NEXT_LINE_CONTINUES = re.compile(r"(?:and|or|else)\b")
+_REQUEST_CLAUSE = re.compile(
+    r"(header|json|body|form|multipart|query|timeout|on|from|has|fails|times|returns|resume|until"
+    r"|within|(?:unknown|only)(?=[ \t]+when\b))(?![\w(.])"
+)
+"""The words with which a request continues on a line that is indented further."""
 _MOCK_FALLBACK = re.compile(
     r"else[ \t]+to[ \t]+\w+(?:[ \t]*\.[ \t]*\w+)*[ \t]*(?:[\r\n#}]|on[ \t]+port\b)"
 )
@@ -158,6 +164,10 @@ class Lexer:
         """The last offset at which a space has ended an expression before another one."""
         self.unopened: set[int] = set()
         """The line ends at which the lexer inserts a missing `{`."""
+        self.accepts: Callable[[str], bool] = lambda _: False
+        """Says whether the parser can take a terminal next. A row alone can list too many."""
+        self._first_tokens: dict[int, int] = {}
+        """The offset of the current statement at each depth of brackets."""
 
     @property
     def value(self) -> str:
@@ -196,6 +206,8 @@ class Lexer:
         return keyword
 
     def _take(self, kind: str, start: int, end: int) -> str:
+        if self.kind in ("_NL", "LBRACE") and kind != "RBRACE":
+            self._first_tokens[len(self.brackets)] = start
         self.start = start
         self.position = self.end = end
         self.kind = kind
@@ -337,7 +349,19 @@ class Lexer:
                 _NEXT_LINE_CONTINUES.match(self.text, following)
                 and not _MOCK_FALLBACK.match(self.text, following)
             )
+            or self._continues_request(following)
         )
+
+    def _continues_request(self, following: int) -> bool:
+        """Only the indentation tells the `header` of an operation from that of its client."""
+        clause = _REQUEST_CLAUSE.match(self.text, following)
+        first = self._first_tokens.get(len(self.brackets), following)
+        if clause is None or self._column(following) <= self._column(first):
+            return False
+        return self.accepts(LITERALS[clause[1]])
+
+    def _column(self, offset: int) -> int:
+        return len(self.text[self.text.rfind("\n", 0, offset) + 1 : offset].expandtabs())
 
     def _at_end(self) -> str:
         self.long |= self.limit - self.statement_start > _LONG

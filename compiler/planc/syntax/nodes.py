@@ -223,6 +223,8 @@ class ClientCall(Node):
     on: Expr | None = None
     origin: Expr | None = None
     """The argument of `from`: a cluster node, or a string that names a host."""
+    headers: tuple[tuple[Expr, Expr], ...] = ()
+    timeout: Expr | None = None
 
 
 class DialogueSend(Node):
@@ -243,7 +245,7 @@ class Dialogue(Node):
 
 
 class HttpCall(Node):
-    """An HTTP request in a step, probe, status or operation. `port` needs an implied node."""
+    """An HTTP request in a step, probe, status or operation. Only a step has `on`."""
 
     form: ClassVar[str] = "http"
     method: str
@@ -257,12 +259,15 @@ class HttpCall(Node):
     form_fields: Expr | None = None
     multipart: Expr | None = None
     dialogue: Dialogue | None = None
+    query: Expr | None = None
+    on: Expr | None = None
 
 
 class ExecCall(Node):
     form: ClassVar[str] = "exec"
     command: Expr
     on: Expr | None = None
+    timeout: Expr | None = None
 
 
 class GrpcCall(Node):
@@ -639,7 +644,7 @@ class ExpectAppears(Node):
     id: Expr | None
     shared_ids: bool
     times: str
-    query: AnyCall
+    query: AnyCall | Expr
     within: Expr
     nothing_else: bool = False
 
@@ -1119,13 +1124,20 @@ class ClientToken(Node):
     once: bool = False
 
 
+class OutcomeRule(Node):
+    """`fails when` or `unknown when`, after an operation or for a whole client."""
+
+    word: str
+    condition: Expr
+
+
 class Client(Node):
     name: Name
     protocol: str
     reference: Expr | None
     """The string after the protocol, as in `over python "module:Class"`."""
     port: Name | None
-    body: tuple[Operation | Ids | ClientTls | ClientToken | Setting | Broken, ...]
+    body: tuple[Operation | OutcomeRule | Ids | ClientTls | ClientToken | Setting | Broken, ...]
     has_over: bool = True
     """Whether the protocol is written."""
 

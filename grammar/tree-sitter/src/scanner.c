@@ -63,15 +63,26 @@ static bool is_forwarding(TSLexer *lexer) {
   return !is_one_of(word, others);
 }
 
+// A request continues on a line that is indented further and starts with one of its clauses. The
+// request's own column is not known here, so a word that can also start a setting needs the
+// hanging indent of `planc fmt`.
+static bool is_clause(const char *word, unsigned column, int32_t next) {
+  static const char *const clauses[] = {"json", "body", "form", "multipart", "query", "on", "from", "has", "times", "returns", "until", NULL};
+  static const char *const settings[] = {"header", "timeout", "fails", "unknown", "only", NULL};
+  if (next == '(' || next == '.') return false;
+  return (column > 2 && is_one_of(word, clauses)) || (column > 5 && is_one_of(word, settings));
+}
+
 // A statement continues on a line that starts with one of these, with `}`, or with an expected `{`.
 static bool goes_on(TSLexer *lexer, const bool *valid) {
   static const char *const words[] = {"and", "or", NULL};
-  char word[8];
+  char word[11];
   if (lexer->lookahead == '}') return true;
   if (lexer->lookahead == '{') return valid[BRACE];
+  unsigned column = lexer->get_column(lexer);
   read_word(lexer, word, sizeof word);
   if (strcmp(word, "else") == 0) return !is_forwarding(lexer);
-  return is_one_of(word, words);
+  return is_one_of(word, words) || is_clause(word, column, lexer->lookahead);
 }
 
 static bool scan_newline(TSLexer *lexer, const bool *valid) {

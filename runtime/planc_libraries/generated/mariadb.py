@@ -22,6 +22,7 @@ registers = planc.client(
             planc.query(
                 "create table if not exists planc_registers (k varchar(100) primary key, v longtext)",
             ),
+            returns=planc.var("rows"),
         ),
         planc.operation(
             "read",
@@ -71,6 +72,7 @@ counters = planc.client(
             planc.query(
                 "create table if not exists planc_counters (k varchar(100) primary key, n int)",
             ),
+            returns=planc.var("rows"),
         ),
         planc.operation(
             "read",

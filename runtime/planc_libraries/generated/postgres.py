@@ -23,6 +23,7 @@ registers = planc.client(
                 "create table if not exists planc_registers (k text primary key, v text)",
                 "alter table planc_registers alter v set storage external",
             ),
+            returns=planc.var("rows"),
         ),
         planc.operation(
             "read",
@@ -71,6 +72,7 @@ lists = planc.client(
             planc.query(
                 "create table if not exists planc_lists (k text primary key, v int[])",
             ),
+            returns=planc.var("rows"),
         ),
         planc.operation(
             "read",
@@ -118,6 +120,7 @@ counters = planc.client(
             planc.query(
                 "create table if not exists planc_counters (k text primary key, n int)",
             ),
+            returns=planc.var("rows"),
         ),
         planc.operation(
             "read",
@@ -292,7 +295,14 @@ admin = planc.client(
     folder="@planc",
     python="psycopg:connect",
     port="sql",
-    operations=[planc.operation("promote", [], planc.query("select pg_promote()"))],
+    operations=[
+        planc.operation(
+            "promote",
+            [],
+            planc.query("select pg_promote()"),
+            returns=planc.var("rows"),
+        ),
+    ],
     connect={
         "host": planc.var("node")["ip"],
         "port": planc.var("node")["port"],

@@ -115,7 +115,9 @@ class RoutedConnection:
         if self._left is not None:
             left, self._left = self._left, None
             await self._transport.drop(left)
-        return await self._try_nodes(operation_spec, scope, self._clock() + self._spec.timeout)
+        own = operation_spec.timeout
+        seconds = self._spec.timeout if own is None else float(own(scope))
+        return await self._try_nodes(operation_spec, scope, self._clock() + seconds)
 
     @property
     def home(self) -> str:
@@ -133,6 +135,8 @@ class RoutedConnection:
     def sender(self, operation: str, observer: OperationObserver) -> FastSender | None:
         """Return a fast-path sender for an operation, if the transport supports one."""
         operation_spec, transport = self._spec.operations[operation], self._fast_path
+        if operation_spec.timeout is not None:
+            return None  # The fast path has one timeout for all operations.
         compiled = None if transport is None else transport.compiled(operation_spec)
         return None if compiled is None else Sender(self, operation_spec, compiled, observer)
 

@@ -221,6 +221,8 @@ class OperationSpec:
     """The position before the first message."""
     flow: FlowSpec | None = None
     dialogue: DialogueSpec | None = None
+    timeout: Callable[[Scope], Any] | None = None
+    """Returns the seconds that replace the client's timeout."""
 
     @property
     def conditions(self) -> list[Callable[[Scope], bool]]:

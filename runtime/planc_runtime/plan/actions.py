@@ -220,6 +220,8 @@ class Step(Action):
     def describe_request(self) -> str:
         """Describe the step without the word `call`, as in `shop.orders(7)`."""
         first, *rest = self.arguments
+        if self.kind == "list":
+            return describe(first)
         descriptions = [describe(a) if isinstance(a, Expr) else str(a) for a in rest]
         if self.kind == "call":
             return f"{first.name}.{descriptions[0]}({', '.join(descriptions[1:])})"
@@ -291,9 +293,12 @@ def heal(t: Expr | None = None) -> Action:
     return Heal(t, caller_location())
 
 
-def do_call(client: Any, operation: str, *args: Any, on: Any = None, origin: Any = None) -> Action:
-    """Call an operation of a client, as an action."""
-    return Step("call", (client, operation, *args), {"on": on, "origin": origin}, caller_location())
+def do_call(
+    client: Any, operation: str, *args: Any, on: Any = None, origin: Any = None, **clauses: Any
+) -> Action:
+    """Call an operation of a client, as an action. `clauses` are `timeout` and `headers`."""
+    options = {"on": on, "origin": origin, **clauses}
+    return Step("call", (client, operation, *args), options, caller_location())
 
 
 def do_http(method: Any, url: Any, **options: Any) -> Action:
@@ -301,9 +306,9 @@ def do_http(method: Any, url: Any, **options: Any) -> Action:
     return Step("http", (method, url), options, caller_location())
 
 
-def do_exec(text: Any, on: Any = None) -> Action:
+def do_exec(text: Any, on: Any = None, **clauses: Any) -> Action:
     """Run a program, as an action."""
-    return Step("exec", (text,), {"on": on}, caller_location())
+    return Step("exec", (text,), {"on": on, **clauses}, caller_location())
 
 
 def do_python(reference: str, *args: Any) -> Action:

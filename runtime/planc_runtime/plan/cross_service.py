@@ -46,6 +46,7 @@ class Appears(RunExpectation):
     times: str
     """One of "exactly once", "at least once", "at most once" and, for `no`, "never"."""
     query: Step
+    """A call, or a step of the kind "list", whose only argument is evaluated for each poll."""
     within: Any
     shared_ids: bool = False
     nothing_else: bool = False
@@ -115,18 +116,19 @@ def operations_of(
 def appears(
     operations: Operations,
     times: str,
-    query: Action,
+    query: Any,
     *,
     within: Any,
     by: Any = None,
     per: Any = None,
     nothing_else: bool = False,
 ) -> Expr:
-    """Expect the acknowledged operations in a query's result, and no refused one.
+    """Expect the acknowledged operations in a query's result or a list, and no refused one.
 
     If `times` is "never", expect no acknowledged operation there.
     """
-    assert isinstance(query, Step)
+    if not isinstance(query, Step):
+        query = Step("list", (query,))
     shared = per is not None
     return Appears(operations, per if shared else by, times, query, within, shared, nothing_else)
 

@@ -55,6 +55,7 @@ class Command:
 
     text: Any
     on: Any = None
+    timeout: Any = None
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -155,9 +156,9 @@ def log_line(pattern: Any) -> LogLine:
     return LogLine(pattern)
 
 
-def command(text: Any, on: Any = None) -> Command:
+def command(text: Any, on: Any = None, *, timeout: Any = None) -> Command:
     """Describe a command that runs in a node's environment."""
-    return Command(text, on)
+    return Command(text, on, timeout)
 
 
 def query(*texts: Any) -> Query:

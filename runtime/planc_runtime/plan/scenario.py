@@ -216,6 +216,7 @@ class Scenario(Protocol):
         on: Any = None,
         origin: Any = None,
         may_fail: bool = False,
+        **clauses: Any,
     ) -> Expr:
         """Call an operation. Raises StepFailed if it does not end ok, unless it `may_fail`."""
 
@@ -233,7 +234,9 @@ class Scenario(Protocol):
     ) -> Expr:
         """Send an HTTP request. The result has status, headers, json, text and latency."""
 
-    async def exec(self, text: Any, on: Any = None, *, may_fail: bool = False) -> Expr:
+    async def exec(
+        self, text: Any, on: Any = None, *, may_fail: bool = False, **clauses: Any
+    ) -> Expr:
         """Run a program; the result has exit, output, errors."""
 
     async def python(self, ref: str, *args: Any) -> Expr:

@@ -28,6 +28,8 @@ class UrlTemplate(Text):
         output = ""
         for piece, following in zip_longest(self.pieces, self.pieces[1:]):
             if isinstance(piece, str):
+                # A computed URL may already have the query that `query` continues.
+                piece = "&" if piece == "?" and "?" in output else piece
                 output += percent_encode(piece, ANYWHERE)
             else:
                 text = inserted_text(piece, scope)

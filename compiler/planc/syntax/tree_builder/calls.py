@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from typing import TypeVar
 
 from planc.source.span import Span
 from planc.syntax import nodes as n
@@ -12,14 +13,15 @@ from planc.syntax.tree_builder.base import Children, Option
 from planc.syntax.tree_builder.expressions import Expressions
 from planc.syntax.tree_builder.plain_rules import constant, node, node_with_items, sequence
 
+_Request = TypeVar("_Request", bound=n.Node)
+
 
 class Calls(Expressions):
     call_statement = node(n.CallStatement)
     ends_ok = node(n.CallOutcome)
     dialogue = node_with_items(n.Dialogue)
     dialogue_wait = node(n.DialogueWait)
-    exec_call = node(n.ExecCall)
-    exec_request = node(n.ExecCall)
+    outcome_rule = node(n.OutcomeRule)
     python_request = node(n.PythonCall)
     flow = node_with_items(n.Flow)
     flow_expect = node(n.FlowExpect)
@@ -33,9 +35,29 @@ class Calls(Expressions):
     flow_block = sequence
 
     def client_call(self, span: Span, children: Children) -> n.ClientCall:
-        path, arguments, on, origin = children
+        path, arguments, *options = children
         client, operation = self.client_and_operation(path, "call ", "(...)")
-        return n.ClientCall(span, client, operation, arguments or (), on, origin)
+        call = n.ClientCall(span, client, operation, arguments or ())
+        return self.with_clauses(call, options)
+
+    def with_clauses(self, request: _Request, options: Iterable[Option]) -> _Request:
+        """Add clauses to a request, and report those that its kind does not have."""
+        fitting = []
+        for option in options:
+            if hasattr(request, option.name):
+                fitting.append(option)
+            else:
+                self.report_foreign_clause(option)
+        return with_fields(request, **self.options(fitting))
+
+    def report_foreign_clause(self, option: Option) -> None:
+        word = self.source.text[option.span.start : option.span.end].split()[0]
+        self.report(
+            "PLC0444",
+            option.span,
+            f"this `{word}` does not apply to this kind of request",
+            help="remove it, or make it a setting of the client, indented like the operations",
+        )
 
     def client_and_operation(
         self, path: n.Name, before: str = "", after: str = ""
@@ -66,17 +88,29 @@ class Calls(Expressions):
         return n.CallOutcome(span, children[0], "late")
 
     def http_call(self, span: Span, children: Children) -> n.HttpCall:
-        method, url, *options, origin = children
-        return n.HttpCall(span, method, url, origin=origin, **self.options(options))
+        method, url, *options = children
+        return self.with_clauses(n.HttpCall(span, method, url), options)
+
+    http_action = http_call
+
+    def exec_call(self, span: Span, children: Children) -> n.ExecCall:
+        command, *options = children
+        return self.with_clauses(n.ExecCall(span, command), options)
+
+    exec_request = exec_call
+
+    def probe_port(self, span: Span, children: Children) -> Option:
+        """Build `on http` or `on port http`. Without a further word, `port` is the name."""
+        name = children[-1] or n.Name(self.span(span.end - len("port"), span.end), "port")
+        return Option("port", span, name)
+
+    def tcp_check(self, span: Span, children: Children) -> n.TcpCheck:
+        return n.TcpCheck(span, children[0].value)
 
     def http_request(self, span: Span, children: Children) -> n.HttpCall:
-        method, url, port, *options = children
-        self.check_path(url, ())
-        return n.HttpCall(span, method, url, port=port, **self.options(options))
-
-    def http_action(self, span: Span, children: Children) -> n.HttpCall:
-        method, url, *options, dialogue = children
-        return n.HttpCall(span, method, url, dialogue=dialogue, **self.options(options))
+        request = self.http_call(span, children)
+        self.check_path(request.url, ())
+        return request
 
     def dialogue_send(self, span: Span, children: Children) -> n.DialogueSend:
         return n.DialogueSend(span, **self.options(filter(None, children)))
@@ -95,12 +129,12 @@ class Calls(Expressions):
         return n.Text(span, (".".join(each for each in children if each != "/"),))
 
     def grpc_call(self, span: Span, children: Children) -> n.GrpcCall:
-        method, message, *options = children
-        return n.GrpcCall(span, method, message, **self.options(options))
+        return n.GrpcCall(span, *children)
 
     def grpc_probe(self, span: Span, children: Children) -> n.GrpcCall:
         method, message, file, port, *options = children
-        return n.GrpcCall(span, method, message, file=file, port=port, **self.options(options))
+        call = n.GrpcCall(span, method, message, file=file)
+        return self.with_clauses(call, filter(None, (port, *options)))
 
     def python_call(self, span: Span, children: Children) -> n.PythonCall:
         return n.PythonCall(span, children[0], children[1] or ())
@@ -159,8 +193,6 @@ def _option(name: str) -> Callable[..., Option]:
 
 for _rule, _name in {
     "for": "duration",
-    "fails": "fails_when",
-    "unknown": "unknown_when",
     "only": "only_when",
     "form": "form_fields",
     "text": "body",
@@ -178,5 +210,8 @@ for _name in (
     "returns",
     "cut",
     "multipart",
+    "query",
+    "on",
+    "origin",
 ):
     setattr(Calls, f"option_{_name}", _option(_name))

@@ -10,7 +10,7 @@ from typing import Any
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import with_fields
-from planc.syntax.tree_builder.base import Children, plain_text
+from planc.syntax.tree_builder.base import Children, Option, plain_text
 from planc.syntax.tree_builder.plain_rules import constant, node, node_with_items, sequence
 from planc.syntax.tree_builder.statements import Statements
 from planc.vocabulary.keywords import (
@@ -24,6 +24,7 @@ from planc_vocabulary.compose_files import is_compose_file
 from planc_vocabulary.protocols import GROUP
 from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, VERSIONS
 
+_OPERATION_CLAUSES = ("returns", "fails_when", "unknown_when", "only_when", "resume")
 _READY_SECONDS = 10
 
 
@@ -107,7 +108,6 @@ class Declarations(Statements):
     source_wheel = node(n.Source, "wheel")
     source_package = node(n.Source, "package")
     source_path = node(n.Source, "path")
-    tcp_check = node(n.TcpCheck)
     log_check = node(n.LogCheck)
     status = node(n.Status)
     metrics = node(n.Metrics)
@@ -152,7 +152,7 @@ class Declarations(Statements):
         return ".".join(part.id for part in children)
 
     def status_call(self, span: Span, children: Children) -> n.ClientCall:
-        return self.client_call(span, [*children, None, None])
+        return self.client_call(span, children)
 
     def stop_policy(self, span: Span, children: Children) -> n.Stop:
         signal, second, after = children
@@ -225,13 +225,14 @@ class Declarations(Statements):
         return n.ClientTls(span, version and str(version), name, certificate and certificate.id)
 
     def client_token(self, span: Span, children: Children) -> n.ClientToken:
-        return n.ClientToken(span, self.client_call(span, [*children, None, None]))
+        return n.ClientToken(span, self.client_call(span, children))
 
     def client_token_once(self, span: Span, children: Children) -> n.ClientToken:
         return n.ClientToken(span, self.client_token(span, children).call, once=True)
 
     def operation(self, span: Span, children: Children) -> n.Operation:
-        name, declared, verb, action, *options = children
+        name, declared, verb, *rest = children
+        action, clauses = self.action_and_clauses(rest)
         parameters = tuple(parameter for _, parameter, _ in declared)
         roles = tuple(role for role, _, _ in declared)
         defaults = tuple(default for _, _, default in declared if default is not None)
@@ -242,10 +243,23 @@ class Declarations(Statements):
                 self.report("PLC0156", parameter.span, message, help=help)
         if isinstance(action, n.HttpCall):
             self.check_path(action.url, tuple(each.id for each in parameters))
-        clauses = self.options(options)
         return n.Operation(
             span, name, parameters, action, roles, verb, defaults=defaults, **clauses
         )
+
+    def action_and_clauses(self, children: Children) -> tuple[Any, dict[str, Any]]:
+        """Divide the clauses of an operation between its request and the operation itself."""
+        has_action = bool(children) and not isinstance(children[0], Option | n.OutcomeRule)
+        action, *written = children if has_action else (None, *children)
+        options = [_as_option(each) for each in written]
+        of_request = [each for each in options if each.name not in _OPERATION_CLAUSES]
+        if action is None:
+            for each in of_request:
+                self.report_foreign_clause(each)
+        elif of_request:
+            span = self.span(action.span.start, of_request[-1].span.end)
+            action = with_fields(self.with_clauses(action, of_request), span=span)
+        return action, self.options(each for each in options if each.name in _OPERATION_CLAUSES)
 
     def meant(self, span: Span, children: Children) -> tuple[n.Name | None, n.Name, n.Expr | None]:
         first, second, default = children
@@ -361,6 +375,15 @@ class Declarations(Statements):
 
     def cases_from(self, span: Span, children: Children) -> n.Cases:
         return n.Cases(span, (), (), path=children[0])
+
+
+def _as_option(clause: Option | n.OutcomeRule | n.Dialogue) -> Option:
+    match clause:
+        case n.OutcomeRule():
+            return Option(f"{clause.word}_when", clause.span, clause.condition)
+        case n.Dialogue():
+            return Option("dialogue", clause.span, clause)
+    return clause
 
 
 def _setting(word: str) -> Any:

@@ -24,7 +24,9 @@ def compare_calls(differ: Differ, old: m.Call, new: m.Call, scope: Scope) -> Non
     """Compare two calls. A change other than the nodes or the timeout is *different*."""
     if differ.same(old, new, scope):
         return
-    field = "timeout" if isinstance(new, m.HttpCall) else "on"
+    has_timeouts = all(getattr(each, "timeout", None) for each in (old, new))
+    keeps_nodes = differ.same(getattr(old, "on", None), getattr(new, "on", None), scope)
+    field = "timeout" if isinstance(new, m.HttpCall) or (has_timeouts and keeps_nodes) else "on"
     alike = type(old) is type(new) and not isinstance(new, m.PythonCall)
     unset = {field: None}
     if not alike or not differ.same(old.changed(**unset), new.changed(**unset), scope):

@@ -42,7 +42,10 @@ def compare_appears(
         verdict = STRONGER if new.nothing_else else WEAKER
         texts = ("ignored", "forbidden") if new.nothing_else else ("forbidden", "ignored")
         differ.add(verdict, "expectation", "other rows", old, new, scope, texts=texts)
-    call_comparison.compare_calls(differ, old.query, new.query, scope)
+    if isinstance(old.query, m.Call) and isinstance(new.query, m.Call):
+        call_comparison.compare_calls(differ, old.query, new.query, scope)
+    elif not differ.same(old.query, new.query, scope):
+        differ.add(DIFFERENT, "expectation", "the rows", old.query, new.query, scope)
     if old.times == new.times == "at most once":
         # Nothing has to appear, so the bound is only the time for which the query is watched.
         longer = strictness.compare_amounts(*differ.forms(old.within, new.within, scope), STRONGER)

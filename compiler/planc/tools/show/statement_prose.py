@@ -168,6 +168,10 @@ class StatementDescriber:
         return f"{verb} {self.call(part.call)}"
 
     def call(self, call: m.Call) -> str:
+        timeout = None if isinstance(call, m.PythonCall) else call.timeout
+        return self.request(call) + (f" with a timeout of {self.text(timeout)}" if timeout else "")
+
+    def request(self, call: m.Call) -> str:
         match call:
             case m.ClientCall():
                 values = f" of {join_words([self.text(e) for e in call.arguments])}" if (
@@ -278,15 +282,19 @@ class StatementDescriber:
             part.id.name if isinstance(part.id, m.Reference) else self.source_text.of(part.id.span)
         )
         identity = f"{'counted per' if part.shared_ids else 'identified by'} `{name}`"
+        query = part.query
+        rows = (
+            f"the result of {self.call(query)}" if isinstance(query, m.Call) else self.code(query)
+        )
         if part.times == NEVER:
             return (
                 f"after {self.text(part.within)}, no {self.selection(part.selection)}, {identity}, "
-                f"appears in the result of {self.call(part.query)}"
+                f"appears in {rows}"
             )
         others = "nothing else does" if part.nothing_else else "no refused one does"
         return (
             f"within {self.text(part.within)}, every {self.selection(part.selection)}, {identity}, "
-            f"appears {part.times} in the result of {self.call(part.query)}, and {others}"
+            f"appears {part.times} in {rows}, and {others}"
         )
 
     def agrees(self, part: m.ExpectAgrees) -> str:

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from socket import gaierror
 from ssl import SSLError
-from typing import Any, TypeVar, cast
+from typing import Any, NamedTuple, TypeVar, cast
 
 from planc_host.platform_support import ON_LOCAL
 from planc_runtime.backends.catalog import traits_of
@@ -31,7 +31,12 @@ from planc_runtime.clients.tcp_connection import host_port
 from planc_runtime.clients.tls.errors import failure_text
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.calls.default_cluster import DefaultCluster
-from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES, FAILOVER, wait_for_nodes
+from planc_runtime.engine.calls.target_node_resolver import (
+    CLAUSES,
+    DEFAULT_NODES,
+    FAILOVER,
+    wait_for_nodes,
+)
 from planc_runtime.engine.clients.call_recording import log_call, record_call, track_call
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys, is_not_found
@@ -69,6 +74,13 @@ from planc_vocabulary.rolled_back import FLUSH
 T = TypeVar("T")
 
 
+class _PoolKey(NamedTuple):
+    client: Client
+    host: str
+    incarnations: tuple[tuple[str, int], ...]
+    clauses: object
+
+
 class NoResponse(StepFailed):
     """A request got no response.
 
@@ -104,7 +116,7 @@ class CallExecutor:
     default_cluster: DefaultCluster
 
     def __post_init__(self) -> None:
-        self._idle: dict[tuple[Client, str, tuple[tuple[str, int], ...]], list[Connection]] = {}
+        self._idle: dict[_PoolKey, list[Connection]] = {}
         """The idle connections. A connection carries one operation at a time."""
         self.jars: dict[tuple[Client, str], CookieJar] = {}
         """The cookies of each client on each caller host, which outlast its connections."""
@@ -303,10 +315,8 @@ class CallExecutor:
             # `after ready` borrows the process of the probes, which has loaded the driver.
             host = OBSERVER
         # The key includes the incarnation, because a connection does not survive a restart.
-        idle = self._idle.setdefault(
-            (client, host, tuple((node.machine, node.starts) for node in nodes)), []
-        )
-        return idle, host
+        incarnations = tuple((node.machine, node.starts) for node in nodes)
+        return self._idle.setdefault(_PoolKey(client, host, incarnations, CLAUSES.get()), []), host
 
     @asynccontextmanager
     async def _connection(
@@ -322,6 +332,14 @@ class CallExecutor:
             await connection.close()
             raise
         idle.append(connection)
+        if clauses := CLAUSES.get():
+            await self._close_other_variants(clauses)
+
+    async def _close_other_variants(self, kept: object) -> None:
+        """Calls with ever new headers must not each leave a connection open."""
+        for key, idle in list(self._idle.items()):
+            while idle and key.clauses not in (None, kept):
+                await idle.pop().close()
 
     async def http(
         self,
@@ -429,8 +447,20 @@ class CallExecutor:
             argv = render_argv(text, scope.with_names(**node.names()))
             running = self.commands.run_on_node(node, argv)
         began = self.now()
-        result = await running
-        self.oplog.other_changes.append(self.now())
+        seconds = clauses.timeout if (clauses := CLAUSES.get()) else None
+        try:
+            async with asyncio.timeout(seconds):
+                result = await running
+        except TimeoutError:
+            if seconds is None:
+                raise
+            message, where = (
+                f"no exit within {seconds:g} s",
+                "" if on is None else node.display_name,
+            )
+            raise NoResponse(argv[0], message, ReplyClass.TIMEOUT, where, seconds) from None
+        finally:
+            self.oplog.other_changes.append(self.now())
         latency = self.now() - began
         quote = partial(
             step_exchange, Command(argv), "" if on is None else node.display_name, result
@@ -481,6 +511,8 @@ class CallExecutor:
         start: int = 0,
     ) -> Connection:
         spec = self.client_factory.client_spec(client, host=host)
+        if clauses := CLAUSES.get():
+            spec = clauses.applied_to(spec)
         if spec.timeout < min_timeout:
             spec = replace(spec, timeout=min_timeout)
         if client.cookies:

@@ -42,6 +42,14 @@ class Fanout:
         """
         # The arguments of a `call` are fetched where they are evaluated.
         await self.context.fetch(step.options, () if step.kind == "call" else step.arguments)
+        if step.kind == "http" or step.options.keys().isdisjoint(("timeout", "headers")):
+            return await self._on_each_node(step, take)
+        from planc_runtime.engine.calls.call_clauses import with_clauses_of
+
+        with with_clauses_of(step, self.context.scope()):
+            return await self._on_each_node(step, take)
+
+    async def _on_each_node(self, step: Step, take: Callable[[Step], Awaitable[T]]) -> dict[str, T]:
         steps, in_turn = (
             (self._by_url(step), False) if step.kind == "http" else await self._by_node(step)
         )
@@ -74,7 +82,7 @@ class Fanout:
 
     async def _by_node(self, step: Step) -> tuple[dict[str, Step], bool]:
         """Return the step for each node, and whether the steps run sequentially."""
-        target = step.options["on"]
+        target = step.options.get("on")
         if target is None:
             return {"": step}, False
         port = step.arguments[0].port if step.kind == "call" else None

@@ -21,6 +21,7 @@ from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallOutcome
 from planc_runtime.plan.entities import Mock
 from planc_runtime.plan.requests import NOTHING
+from planc_runtime.plan.value_formatting import show
 
 _SYNTAX_HELP = "a syntax error is not a rejection: fix the query, or expect the error with `has`"
 
@@ -73,6 +74,8 @@ async def ending_of(
                 await settle(reply.reply_class)
                 doubt = evidence.doubt_of_reply(first, reply)
                 return replace(outcome_of_reply(reply), not_rejected=doubt)
+            case "python":
+                return await _of_function(steps, first, rest)
             case "http":
                 outcome = await _of_request(
                     steps, first, rest[0], {**step.options, "location": step.location}
@@ -116,6 +119,18 @@ def outcome_of_reply(reply: Reply) -> CallOutcome:
         suggest_fix(reply.error),
         quote=partial(exchange_of, reply),
     )
+
+
+async def _of_function(steps: CallExecutor, reference: str, args: Sequence[Any]) -> CallOutcome:
+    began = steps.now()
+    try:
+        value = await steps.python(reference, args)
+    except StepFailed as error:
+        names: dict[str, Any] = {"error": error.message, "latency": steps.now() - began}
+        doubt = "it raised an exception, which may be its own bug; check `error` with `has`"
+        return CallOutcome(False, error.message, names=names, not_rejected=doubt)
+    names = {"value": value, "error": None, "latency": steps.now() - began}
+    return CallOutcome(bool(value), f"returned {show(value)}", names=names)
 
 
 async def _of_request(steps: CallExecutor, method: Any, url: Any, options: Any) -> CallOutcome:

@@ -14,6 +14,7 @@ from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import THROTTLED_STATUSES, ReplyClass
 from planc_runtime.plan.actions import Step
+from planc_runtime.plan.compound_expr import deep_value
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Missing
@@ -80,6 +81,8 @@ class SourceReader:
     async def read(self, step: Step) -> dict[str, Any]:
         """Return the value, or `Unreadable`, for each node that a step names."""
         try:
+            if step.kind == "list":
+                return {"": await self._evaluated(step.arguments[0])}
             found = await self.fanout.on_each_node(step, self._read_one)
         except (StepFailed, Inconclusive, Missing) as error:
             return {"": Unreadable(error.message)}
@@ -93,6 +96,11 @@ class SourceReader:
             self.failing.pop(query, None)
             self.answered.add(query)
         return found
+
+    async def _evaluated(self, rows: Any) -> Any:
+        context = self.fanout.context
+        await context.prepare(rows)
+        return deep_value(rows, context.scope())
 
     async def _read_one(self, step: Step) -> Any:
         self.added[Added.POLL] += 1

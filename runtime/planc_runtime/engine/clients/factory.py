@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import takewhile
 from typing import TYPE_CHECKING, Any
@@ -101,6 +101,8 @@ class ClientFactory:
             else _shape(op)
             for name, op in client.operations.items()
         }
+        if timeout is not None:
+            operations = {name: replace(op, timeout=None) for name, op in operations.items()}
         if client.cookies:
             from planc_runtime.engine.clients.cookie_headers import with_cookie_headers
 
@@ -333,6 +335,7 @@ def _operation(operation: Operation, scope: Scope, absent: Any = None) -> client
         resume=_compiled(operation.resume, scope),
         resume_from=plain(operation.resume_from, scope),
         dialogue=dialogue,
+        timeout=_compiled(getattr(operation.action, "timeout", None), scope),
         fast_returns=None if operation.returns is None else compile_unguarded(operation.returns),
     )
 

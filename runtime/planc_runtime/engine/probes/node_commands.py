@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import glob
 import itertools
@@ -16,7 +17,7 @@ from planc_host.output_folders import COMMAND_OUTPUT
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.program_lookup import program_of
-from planc_runtime.engine.nodes.template_rendering import render_argv
+from planc_runtime.engine.nodes.template_rendering import number, render_argv
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, StepFailed
@@ -30,6 +31,7 @@ from planc_vocabulary.rolled_back import FLUSH
 if TYPE_CHECKING:
     from planc_runtime.interfaces.setups import SetupStep
 
+_TIMED_OUT = 124
 _numbers = itertools.count(1)
 
 
@@ -51,7 +53,20 @@ class NodeCommands:
     context: EvalContext
 
     async def run_command(self, node: ClusterNode, command: Command) -> dict[str, Any]:
-        """Run the command of a readiness, status or metrics probe. See `run_on_node`."""
+        """Run the command of a readiness, status or metrics probe. See `run_on_node`.
+
+        One that exceeds its `timeout` is killed, and exits as it would under coreutils' `timeout`.
+        """
+        if command.timeout is None:
+            return await self._run_probe(node, command)
+        seconds = number(command.timeout, self.context.scope().with_names(**node.names()))
+        try:
+            async with asyncio.timeout(seconds):
+                return await self._run_probe(node, command)
+        except TimeoutError:
+            return {"exit": _TIMED_OUT, "output": "", "errors": f"no exit within {seconds:g} s"}
+
+    async def _run_probe(self, node: ClusterNode, command: Command) -> dict[str, Any]:
         argv = render_argv(command.text, self.context.scope().with_names(**node.names()))
         if command.on is not None:
             from planc_runtime.backend_support.launch import command_coverage

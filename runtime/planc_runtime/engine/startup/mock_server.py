@@ -48,6 +48,7 @@ from planc_vocabulary.route_paths import parameters_in
 
 PORT = 8080
 """The default port on a simulated host. Real backends choose a free port."""
+_UNANSWERED = {"code": None, "status": None, "outcome": "unknown", "latency": None}
 
 
 class MockServer:
@@ -221,7 +222,7 @@ class MockServer:
     async def _exchange(self, connection: MockConnection, writer: asyncio.StreamWriter) -> bool:
         request = await connection.read_request()
         await self._process.wait_while_paused()
-        request["at"] = self._context.now()
+        request |= {"at": self._context.now(), **_UNANSWERED}
         self.requests.append(request)
         if connection.body_problem:
             self._remark(f"has not decoded a request: {connection.body_problem}")
@@ -234,9 +235,9 @@ class MockServer:
                 writer.transport.abort()
                 return False
             if isinstance(response, Forwarding):
-                on_status = partial(self._record_status, request)
+                on_status = partial(self._record_forwarded, request)
                 return await self._forwarder.forward(connection, response, on_status)
-            return await connection.send(response)
+            return await self._send(connection, request, response)
         except NotForwarded as error:
             self._remark(f"could not forward a request, and closed its connection: {error}")
             writer.transport.abort()
@@ -245,7 +246,25 @@ class MockServer:
             request_line = f"{request['method']} {request['path']}"
             message = f"the mock {self.name} cannot answer {request_line}: {error}"
             self._recorder.note(message)
-            return await connection.send(_error_response(500, message))
+            return await self._send(connection, request, _error_response(500, message))
+
+    async def _send(
+        self, connection: MockConnection, request: dict[str, Any], response: Response
+    ) -> bool:
+        self._record_answer(request, response.status, is_whole=response.cut_at is None)
+        return await connection.send(response)
+
+    def _record_forwarded(self, request: dict[str, Any], status: int) -> None:
+        self._record_status(request, status)
+        self._record_answer(request, status)
+
+    def _record_answer(
+        self, request: dict[str, Any], status: int, *, is_whole: bool = True
+    ) -> None:
+        """Give a request the fields that the reply to a call has."""
+        outcome = "unknown" if status >= 500 or not is_whole else "ok" if status < 400 else "fail"
+        latency = self._context.now() - request["at"]
+        request |= {"code": status, "status": status, "outcome": outcome, "latency": latency}
 
     def _record_status(self, request: Mapping[str, Any], status: int) -> None:
         if status >= 400:

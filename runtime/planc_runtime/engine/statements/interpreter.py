@@ -187,9 +187,10 @@ class Interpreter:
         on: Any = None,
         origin: Any = None,
         may_fail: bool = False,
+        **clauses: Any,
     ) -> Expr:
         location = caller_location()
-        step = Step("call", (client, op, *args), {"on": on, "origin": origin}, location)
+        step = Step("call", (client, op, *args), {"on": on, "origin": origin, **clauses}, location)
         await self._steps.claims.settle_before(step)
         self._recorder.emit_step(location, f"call {client.name}.{op}")
         must = self._config.declaration.must_succeed(may_fail)
@@ -218,11 +219,13 @@ class Interpreter:
         step = Step("http", (method, url), {**options, "origin": origin}, location)
         return await self._steps.request(step, must=self._config.declaration.must_succeed(may_fail))
 
-    async def exec(self, text: Any, on: Any = None, *, may_fail: bool = False) -> Expr:
+    async def exec(
+        self, text: Any, on: Any = None, *, may_fail: bool = False, **clauses: Any
+    ) -> Expr:
         location = caller_location()
         self._recorder.emit_step(location, f"exec {describe(text)}")
         return await self._steps.request(
-            Step("exec", (text,), {"on": on}, location),
+            Step("exec", (text,), {"on": on, **clauses}, location),
             must=self._config.declaration.must_succeed(may_fail),
         )
 

@@ -266,7 +266,8 @@ class CrossServiceChecks:
                     verdict, result=Result.INCONCLUSIVE, measured=f"{reason}: {verdict.measured}"
                 )
         kinds = {kind for kind, count in verdict.data.get("violations", {}).items() if count}
-        if not is_lookup(wanted) and (verdict.result is Result.PASSED or "missing" in kinds):
+        may_have_pages = wanted.query.kind != "list" and not is_lookup(wanted)
+        if may_have_pages and (verdict.result is Result.PASSED or "missing" in kinds):
             reviewed = self._unless_paged(wanted, verdict, requests, snapshots, rule)
             verdict = await self._unless_complete_elsewhere(verdict, reviewed)
             if verdict.result is Result.INCONCLUSIVE:

@@ -96,6 +96,8 @@ def _id_of(row: Any, identity: Any, is_record: bool) -> Any:
 
 def is_lookup(wanted: Appears) -> bool:
     """Return whether the query is made once for each operation."""
+    if wanted.query.kind == "list":
+        return False
     return _uses_variables(wanted.query, (RESULT, *wanted.operations.parameters))
 
 
