@@ -362,12 +362,15 @@ class _Probing:
             asked, is_acknowledged = self.read, reply.outcome is Outcome.OK
             reply = await self.connection.invoke(asked.name, (PROBE_KEY,), Added.PROBE_READ)
             reply = reader.absent_keys.interpreted(reader.client, asked.name, reply)
-            if reply.outcome is Outcome.OK and canonical(reply.value) == canonical(value):
-                self._success = Probe(node=reply.node, lag=_lag(self._misses, value, now()))
-                return False
+            found = canonical(reply.value) if reply.outcome is Outcome.OK else None
             is_answer = reply.outcome is Outcome.OK or reply.reply_class in KEY_MISSING
-            if is_acknowledged and is_answer:
+            if is_acknowledged and is_answer and found != canonical(value):
                 self._misses.append(_Miss(now(), value, reply.value))
+            # A copy that always lags never shows the latest value, but only earlier ones.
+            for written in (value, *(each.written for each in self._misses)):
+                if found == canonical(written):
+                    self._success = Probe(node=reply.node, lag=_lag(self._misses, written, now()))
+                    return False
         is_repeat, self._node = bool(self._ending) and reply.node == self._node, reply.node
         self._ending = ""
         if not reply.succeeded:
