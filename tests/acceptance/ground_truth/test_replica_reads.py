@@ -65,6 +65,24 @@ def test_only_a_local_read_checks_a_node_that_forwards(tmp_path, body, behaviour
 
 
 @pytest.mark.parametrize(
+    ("behaviour", "path", "verdict"),
+    [
+        ("refuses", "/read/", "passed"),
+        ("refuses", "/unknown/", "inconclusive"),
+        ("refuses empty", "/local/", "failed"),
+    ],
+)
+def test_followers_may_refuse_only_a_local_read_that_is_the_usual_read(
+    tmp_path, behaviour, path, verdict
+):
+    local = LOCAL.replace("/local/", path)
+
+    summary = summary_of(tmp_path, behaviour, LOAD, local=local, targets="clients 3")
+
+    assert summary.verdict == verdict, summary.because
+
+
+@pytest.mark.parametrize(
     ("behaviour", "verdict"), [("", "passed"), ("lags", "passed"), ("empty", "failed")]
 )
 def test_the_writes_of_calls_are_read_at_each_node(tmp_path, behaviour, verdict):

@@ -128,6 +128,14 @@ class KeyReader:
         return local if local.meaning.verb == "read" else None
 
     @property
+    def has_separate_local_read(self) -> bool:
+        """Whether the local read is another request than the usual read."""
+        if (local := self.local_read) is None:
+            return False
+        # `==` on an expression builds a condition, so the requests are compared by their `repr`.
+        return local.action is None or repr(local.action) != repr(self.read_operation.action)
+
+    @property
     def running_nodes(self) -> list[str]:
         nodes = self.client_factory.topology.nodes_of(self.cluster_tag.name or "")
         running = {node.name for node in nodes if node.running}

@@ -68,7 +68,8 @@ class ReplicaReads:
         complete = [node for node in nodes if len(self._own(node)) == len(reference)]
         all_serve = len(complete) > 1 or not self._may_followers_refuse()
         expected = [e for e in nodes if all_serve or self._own(e)] if complete else []
-        if self.reader.local_read is not None:
+        # That followers refuse the usual read says nothing about another request.
+        if self.reader.has_separate_local_read:
             expected = nodes
         await run_concurrently(self._ask_for_the_rest(node, reference) for node in expected)
         await run_concurrently(self._await_copy(node, reference) for node in nodes)
