@@ -38,6 +38,7 @@ from planc_runtime.plan.actions import sequence as sequence
 from planc_runtime.plan.actions import together as together
 from planc_runtime.plan.actions import weight as weight
 from planc_runtime.plan.actions import when as when
+from planc_runtime.plan.actions import within as within
 from planc_runtime.plan.builtin_functions import aimed_writes as aimed_writes
 from planc_runtime.plan.builtin_functions import all_ as all_
 from planc_runtime.plan.builtin_functions import amount as amount
@@ -99,6 +100,7 @@ from planc_runtime.plan.builtin_functions import writes_held as writes_held
 from planc_runtime.plan.builtin_functions import writes_sent as writes_sent
 from planc_runtime.plan.call_conditions import answers as answers
 from planc_runtime.plan.call_conditions import fails as fails
+from planc_runtime.plan.call_conditions import polls as polls
 from planc_runtime.plan.call_conditions import succeeds as succeeds
 from planc_runtime.plan.call_conditions import times_out as times_out
 from planc_runtime.plan.command_arguments import each_argument as each_argument
@@ -249,13 +251,16 @@ from planc_runtime.plan.fault_builders import stop_nodes as _stop_nodes
 from planc_runtime.plan.fault_builders import throttle_cpu as throttle_cpu
 from planc_runtime.plan.flows import flow as flow
 from planc_runtime.plan.flows import flow_call as flow_call
+from planc_runtime.plan.flows import flow_during as flow_during
 from planc_runtime.plan.flows import flow_expect as flow_expect
 from planc_runtime.plan.flows import flow_for as flow_for
 from planc_runtime.plan.flows import flow_let as flow_let
+from planc_runtime.plan.flows import flow_pick as flow_pick
 from planc_runtime.plan.flows import flow_repeat as flow_repeat
 from planc_runtime.plan.flows import flow_repeat_until as flow_repeat_until
 from planc_runtime.plan.flows import flow_wait as flow_wait
 from planc_runtime.plan.flows import flow_when as flow_when
+from planc_runtime.plan.flows import flow_within as flow_within
 from planc_runtime.plan.form_encoding import form_body as form_body
 from planc_runtime.plan.form_encoding import multipart_body as multipart_body
 from planc_runtime.plan.library_loader import library as library

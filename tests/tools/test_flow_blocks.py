@@ -82,14 +82,16 @@ def test_lint_sees_the_calls_and_checks_in_blocks(planc):
         ("expect found.next == none", "`found`"),
         ("when v == 1 { let a = 1 } else { expect a == 1 }", "`a`"),
         ("when v == 1 { let cursor = 1 }", "update it with `set cursor = ...`"),
-        ("set v = 1", "copy it with `let current = v`"),
-        ("for i in 1..2 { set i = call page(i) }", "`i` cannot be set"),
-        ("set other = 1", "write `let other = ...` earlier"),
+        ("set v = 1", "such as `let current = v`"),
+        ("for i in 1..2 { set i = call page(i) }", "`set` cannot change it"),
+        ("set other = 1", "define it first with `let other = ...`"),
         ("for i in 1s..2s { call page(i) }", "whole numbers"),
         ("crash n1", "concerns the whole scenario"),
         ("when v == 1 {\n crash n1\n }", "concerns the whole scenario"),
         ("together {\n call page(1)\n }", "one request at a time"),
-        ("wait until cursor == 1 within 1s", "poll with `call OP(...) until"),
+        ("wait until cursor == 1 within 1s", "watch a call"),
+        ("always call page(1)", "no timeline"),
+        ("expect p99 latency < 1s", "covers a whole run"),
         ("repeat every 1s {\n call page(1)\n }", "no timeline"),
         ("call shop.page(1) on n1", "without a node"),
         ("call other.page(1)", "not of `other`"),
@@ -109,6 +111,7 @@ def test_an_error_gives_its_reason(planc, line, words):
         ("price >= 2", "price >= 1", Verdict.WEAKER),
         ("expect item.price == 0", "", Verdict.WEAKER),
         ("within 1s", "within 9s", Verdict.WEAKER),
+        ("wait 10ms", "within 1s { wait 10ms }", Verdict.STRONGER),
         ('"gift"', '"sample"', Verdict.DIFFERENT),
         ("found.items", "found.others", Verdict.DIFFERENT),
         ("found.next", "none", Verdict.DIFFERENT),
@@ -118,3 +121,47 @@ def test_an_error_gives_its_reason(planc, line, words):
 )
 def test_diff_ranks_an_edit_in_a_block(tmp_path, old, new, verdict):
     assert verdicts(tmp_path, PLAN, PLAN.replace(old, new)) == {verdict}
+
+
+BLOCK = "within 5s {\n call shop.page(1)\n wait 1s\n }"
+POLL = "let found = call shop.page(1) until json.size >= 2 within 5s"
+CHECK = "eventually within 5s call shop.page(1) has json.size >= 2"
+
+
+@pytest.mark.parametrize("place", ["wait 10ms", "run readers for 2s"], ids=["flow", "scenario"])
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        (BLOCK, BLOCK.replace("5s", "9s")),
+        (BLOCK, "call shop.page(1)\n wait 1s"),
+        (POLL, POLL.replace("5s", "9s")),
+        (POLL, POLL.replace(">= 2", ">= 1")),
+        (POLL, "let found = call shop.page(1)"),
+        (CHECK, CHECK.replace("5s", "9s")),
+        (CHECK, CHECK.replace(">= 2", ">= 1")),
+        ("stays for 5s call shop.page(1)", "stays for 1s call shop.page(1)"),
+    ],
+)
+def test_a_looser_deadline_or_condition_is_weaker(tmp_path, place, old, new):
+    plans = (PLAN.replace(place, f"{place}\n {each}") for each in (old, new))
+
+    assert verdicts(tmp_path, *plans) == {Verdict.WEAKER}
+
+
+@pytest.mark.parametrize(
+    ("lines", "shown"),
+    [
+        ("isolate n1; wait 20s; heal; wait 5s", "0s to 20s isolate n1"),
+        ("isolate n1; wait 20s; heal n1; wait 5s", "0s to 20s isolate n1"),
+        ("isolate n1; wait 20s", "0s to 20s isolate n1"),
+        ("crash n1 for good; wait 20s", "0s to 20s crash n1"),
+        ("crash n1; wait 3s; resume n1; wait 4s; start n1; wait 5s", "0s to 7s crash n1"),
+        ("heal; pause n1; wait 7s; resume n1; wait 5s", "0s to 7s pause n1"),
+        ("over 30s { at 9s heal; at 1s isolate n1 for 20s }", "1s to 9s isolate n1"),
+        ('within 60s { wait 3s }; mark "a"', "0s to 1min within 60s"),
+    ],
+)
+def test_show_draws_a_line_until_it_ends(planc, lines, shown):
+    plan = PLAN.replace("run readers for 2s", lines.replace("; ", "\n") + "\n expect n1.running")
+
+    assert shown in planc("show", plan)

@@ -12,7 +12,7 @@ from planc.analysis.statement_resolver import StatementResolver
 from planc.syntax import nodes as n
 
 _STEPS = (n.CallStatement, n.Let, n.Assign, n.Wait, n.WaitUntil, n.Broken)
-_BLOCKS = (n.For, n.When, n.RepeatTimes, n.RepeatUntil, n.Together)
+_BLOCKS = (n.For, n.When, n.RepeatTimes, n.RepeatUntil, n.Together, n.Within)
 
 
 def after_ready(body: SettingsBlock, scope: Scope) -> m.AfterReady | None:

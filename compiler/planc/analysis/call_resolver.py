@@ -151,6 +151,9 @@ class CallResolver:
     # --- clients --------------------------------------------------------------------------------
 
     def client_call(self, node: n.ClientCall, scope: Scope) -> m.ClientCall | None:
+        if node.is_setup:
+            message = "only a flow can call an operation `as setup`"
+            self.problems.report("bad-flow", node.span, message, help="remove `as setup`")
         on = self.resolver.functions.nodes(node.on, scope) if node.on else None
         reference = self.resolver.names.declared(node.client, scope, "client")
         client = self.resolver.names.model(reference.key) if reference else None

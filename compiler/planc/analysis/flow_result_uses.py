@@ -24,7 +24,7 @@ _ERRORS = (*range(400, 600), "fail", "unknown", *STATUSES[1:])
 
 
 def result_use(
-    flow: n.Flow, name: n.Name, protocol: Protocol, *, has_returns: bool
+    flow: n.Node, name: n.Name, protocol: Protocol, *, has_returns: bool
 ) -> tuple[tuple[str, ...], AcceptedErrors]:
     """Return the fields of the response that a flow reads through a name, and the errors that it
     therefore accepts.
@@ -49,7 +49,7 @@ def result_use(
     return fields, "absence" if _expects_none(flow, name) else "none"
 
 
-def _tested_endings(flow: n.Flow, name: n.Name) -> Iterator[object]:
+def _tested_endings(flow: n.Node, name: n.Name) -> Iterator[object]:
     """Yield the literals with which a flow compares the status or the outcome of a call."""
     for comparison in (each for each in walk(flow) if isinstance(each, n.Binary)):
         sides = comparison.left, comparison.right
@@ -68,7 +68,7 @@ def _endings_in(literal: n.Expr, field: str) -> Iterator[object]:
                 yield word
 
 
-def _expects_none(flow: n.Flow, name: n.Name) -> bool:
+def _expects_none(flow: n.Node, name: n.Name) -> bool:
     spellings = (name, n.Attribute(name.span, name, VALUE_FIELD))
     claims = [n.Binary(name.span, "==", each, n.NoneLiteral(name.span)) for each in spellings]
-    return any(isinstance(each, n.FlowExpect) and each.condition in claims for each in walk(flow))
+    return any(isinstance(e, n.ExpectCondition) and e.condition in claims for e in walk(flow))

@@ -41,7 +41,7 @@ def _is_constant(value: m.Expression) -> bool:
 
 def call_arguments(
     resolver: ExpressionResolver,
-    call: n.ClientCall | n.FlowCall,
+    call: n.ClientCall,
     parameters: Sequence[str] | None,
     defaults: tuple[m.Expression, ...],
     scope: Scope,

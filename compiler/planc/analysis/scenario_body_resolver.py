@@ -14,7 +14,7 @@ from planc.syntax.variables import definitions
 
 _IN_CLEAN_UP = (
     *(m.Invoke, m.Bind, m.Wait, m.WaitUntil, m.FaultUse),
-    *(m.For, m.When, m.RepeatTimes, m.RepeatUntil, m.Together),
+    *(m.For, m.When, m.RepeatTimes, m.RepeatUntil, m.Together, m.Within),
 )
 
 

@@ -41,7 +41,7 @@ class StatementContext:
         return StatementContext("action", timed=self.ends, block=block)
 
     def same(self) -> StatementContext:
-        """Return the context inside `for`, `when`, `repeat` or `pick`."""
+        """Return the context inside `for`, `when`, `repeat`, `pick` or `within`."""
         return replace(self, kind="action") if self.kind == "timeline" else self
 
     def rounds(self, *, together: bool) -> StatementContext:
@@ -86,7 +86,9 @@ def misplaced(node: n.Node, context: StatementContext) -> Error | None:
         case n.At() if not context.schedules:
             message = "`at` is relative to the start of a run, so it is not allowed here"
             return "at-outside-run", message, _AT_HELP
-        case n.Wait() | n.WaitUntil() if context.kind == "timeline":
+        case n.Wait() | n.WaitUntil() | n.CallStatement(poll=n.Poll()) if (
+            context.kind == "timeline"
+        ):
             message = (
                 f"cannot wait directly inside `{context.block}`, "
                 "whose statements all start together"

@@ -6,7 +6,7 @@ from functools import partial
 
 from planc import model as m
 from planc.analysis import constant_folding
-from planc.analysis.call_outcome_resolver import resolve_condition
+from planc.analysis.call_outcome_resolver import resolve_condition, response_scope
 from planc.analysis.call_resolver import CallResolver
 from planc.analysis.expectation_resolver import ExpectationResolver
 from planc.analysis.expression_resolver import ExpressionResolver
@@ -101,13 +101,14 @@ class StatementResolver:
                 return self.faults.injection(node, scope)
             case n.FaultCall():
                 return self.fault_use(node, scope, context)
-            case n.Let():
-                return self.variables.let(node, scope)
-            case n.Assign():
-                return self.variables.assign(node, scope)
-            case n.CallStatement(call=call):
-                resolved = self.calls.call(call, scope)
-                return m.Invoke(span=node.span, call=resolved) if resolved else None
+            case n.Let() | n.Assign():
+                return self.bind(node, scope)
+            case n.CallStatement(call=call, poll=poll):
+                if (resolved := self.calls.call(call, scope)) is None:
+                    return None
+                if poll is None:
+                    return m.Invoke(span=node.span, call=resolved)
+                return self.polled(node, resolved, poll, scope)
             case n.Expect(expectation=expectation):
                 wanted = self.expectations.expectation(expectation, scope)
                 return m.Expect(span=node.span, expectation=wanted, invariant=node.invariant)
@@ -134,6 +135,38 @@ class StatementResolver:
 
     # --- steps ----------------------------------------------------------------------------------
 
+    def bind(self, node: n.Let | n.Assign, scope: Scope) -> m.Bind | None:
+        if isinstance(node, n.Let):
+            bind = self.variables.let(node, scope)
+        else:
+            bind = self.variables.assign(node, scope)
+        if bind is None or bind.call is None or node.poll is None:
+            return bind
+        return bind.changed(poll=self.polled(node, bind.call, node.poll, scope, node.name))
+
+    def polled(
+        self, line: n.Node, call: m.Call, poll: n.Poll, scope: Scope, name: n.Name | None = None
+    ) -> m.WaitUntil:
+        """Resolve a call with `until`, whose condition can already read the name after `let`."""
+        within = self.positive_duration(poll.within, scope, "`within`")
+        every = self.positive_duration(poll.every, scope, "the interval") if poll.every else None
+        if name is not None:
+            scope = scope.inner({name.id: Local("word", span=name.span, is_call_result=True)})
+        fields = self.poll_scope(call, scope)
+        outcome = m.CallOutcome(
+            span=line.span,
+            call=call,
+            form="has",
+            has=condition(self.resolver, poll.until, fields, "the condition after `until`"),
+            is_poll=True,
+            interval=every,
+            result_name=name.id if name else None,
+        )
+        return m.WaitUntil(span=line.span, condition=outcome, within=within)
+
+    def poll_scope(self, call: m.Call, scope: Scope) -> Scope:
+        return response_scope(self.calls, call, scope, is_timed=True)
+
     def monitoring(self, node: n.Node, scope: Scope) -> m.Statement:
         """Resolve a statement that waits or monitors a condition."""
         span = node.span
@@ -145,11 +178,11 @@ class StatementResolver:
                 )
             case n.WaitUntil(condition=test, within=within):
                 limit = self.positive_duration(within, scope, "`within`")
-                resolved_condition = resolve_condition(self.calls, test, scope, "the condition")
+                resolved_condition = self.monitored_condition(test, scope)
                 return m.WaitUntil(span=span, condition=resolved_condition, within=limit)
             case n.Eventually(within=within, condition=test):
                 limit = self.positive_duration(within, scope, "`within`")
-                resolved_condition = resolve_condition(self.calls, test, scope, "the condition")
+                resolved_condition = self.monitored_condition(test, scope)
                 return m.Eventually(span=span, within=limit, condition=resolved_condition)
             case n.Always(condition=test):
                 return m.Always(span=span, condition=self.monitored_condition(test, scope))
@@ -296,6 +329,11 @@ class StatementResolver:
                 )
             case n.Together():
                 return self.together(node, scope, context)
+            case n.Within(within=within, body=body):
+                limit = self.positive_duration(within, scope, "`within`")
+                return m.Within(
+                    span=span, within=limit, body=self.block(body, scope, context.same())
+                )
             case n.Mark(name=name):
                 return m.Mark(span=span, name=self.resolver.text(name, scope, "the name of a mark"))
             case n.Explore():
@@ -416,7 +454,10 @@ def _takes_time(statement: m.Statement) -> bool:
     """Return whether a statement gives a run a length, apart from the statements inside it."""
     if isinstance(statement, m.Bind):
         return statement.call is not None
-    watches, blocks = (m.Always, m.Never, m.Abort), (m.For, m.When, m.RepeatTimes, m.FaultUse)
+    watches, blocks = (
+        (m.Always, m.Never, m.Abort),
+        (m.For, m.When, m.RepeatTimes, m.FaultUse, m.Within),
+    )
     return not isinstance(statement, watches + blocks)
 
 

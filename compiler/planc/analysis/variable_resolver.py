@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from planc import model as m
 from planc.analysis.call_resolver import CallResolver
 from planc.analysis.expression_resolver import ExpressionResolver
-from planc.analysis.scope import Local, Scope
+from planc.analysis.scope import Local, Means, Scope
 from planc.diagnostics import Edit, Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
@@ -15,6 +17,8 @@ _CALLS = (n.ClientCall, n.HttpCall, n.ExecCall, n.PythonCall)
 
 
 class VariableResolver:
+    means: Means = "variable"
+
     def __init__(self, resolver: ExpressionResolver, calls: CallResolver) -> None:
         self.resolver = resolver
         self.problems = resolver.problems
@@ -40,7 +44,8 @@ class VariableResolver:
             local = Local(
                 "variable", "any", name.span, is_mutable=True, is_call_result=local.is_call_result
             )
-        (owner.concurrent if scope.is_together else owner.names)[name.id] = local
+        names = owner.concurrent if scope.is_together else owner.names
+        names[name.id] = replace(local, means=self.means)
         return bind and bind.changed(is_mutable=local.is_mutable)
 
     def assign(self, node: n.Assign, scope: Scope) -> m.Bind | None:

@@ -83,6 +83,8 @@ class Actions:
             case m.RepeatUntil(condition=goal, within=within, body=body):
                 bound = (observed(self.exprs, goal), self.exprs.number(within))
                 return planc("repeat_until", *bound, *self.arguments(body, node))
+            case m.Within(within=within, body=body):
+                return planc("within", self.exprs.number(within), *self.arguments(body, node))
             case m.Heal(target=target):
                 return planc("heal", *([self.exprs.lower(target)] if target else []))
             case m.Invoke(call=code):
@@ -135,6 +137,7 @@ class Actions:
 
     def assignment(self, node: m.Bind) -> Call:
         value = in_action(self.exprs, node.call) if node.call else self.exprs.maybe(node.value)
+        value = self.step(node.poll) if node.poll else value
         name = self.local.find(node.name) if node.is_update else self.local.reserve(node)
         assert name is not None
         return planc("do_set" if node.is_update else "do_let", Variable(name), value)

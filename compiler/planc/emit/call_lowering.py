@@ -10,14 +10,11 @@ from planc.emit.python_tree import (
     Code,
     Constant,
     Dict,
-    List,
     call,
     entry,
     keyword,
     planc,
-    positional,
 )
-from planc.emit.source_line_comments import SourceMarks
 
 _OUTCOME_FUNCTIONS = {"ok": "succeeds", "has": "answers", "fails": "fails", "late": "times_out"}
 
@@ -50,68 +47,11 @@ def request(exprs: Expressions, node: m.Probe | m.Action) -> Code:
             return planc("request", Constant(form), *map(exprs.lower, arguments), *options)
 
 
-def flow(exprs: Expressions, marks: SourceMarks, node: m.Flow) -> Call:
-    return planc("flow", *_flow_steps(exprs, marks, node.steps))
-
-
 def marked(code: Call, node: m.Item) -> Call:
     """Add the `xfail` of a check to its call."""
     if not isinstance(node, m.Markable) or not node.xfail:
         return code
     return Call(code.function, (*code.arguments, keyword("xfail", Constant(node.xfail))))
-
-
-def _flow_steps(
-    exprs: Expressions, marks: SourceMarks, steps: tuple[m.FlowStep, ...]
-) -> list[Argument]:
-    return [Argument(_flow_step(exprs, marks, each), comment=marks.comment(each)) for each in steps]
-
-
-def _flow_step(exprs: Expressions, marks: SourceMarks, step: m.FlowStep) -> Call:
-    match step:
-        case m.FlowCall():
-            return _flow_call(exprs, step)
-        case m.FlowLet():
-            return planc("flow_let", Constant(step.name), exprs.lower(step.value))
-        case m.FlowExpect():
-            return marked(planc("flow_expect", exprs.lower(step.condition)), step)
-        case m.FlowWait():
-            return planc("flow_wait", Constant(step.seconds))
-    return _flow_block(exprs, marks, step)
-
-
-def _flow_block(exprs: Expressions, marks: SourceMarks, step: m.FlowBlock) -> Call:
-    body = List(_flow_steps(exprs, marks, step.body))
-    match step:
-        case m.FlowWhen():
-            otherwise = [List(_flow_steps(exprs, marks, step.otherwise))] if step.otherwise else []
-            return planc("flow_when", exprs.lower(step.condition), body, *otherwise)
-        case m.FlowFor():
-            return planc("flow_for", Constant(step.name), exprs.lower(step.values), body)
-        case m.FlowRepeat():
-            return planc("flow_repeat", exprs.lower(step.times), body)
-        case m.FlowRepeatUntil():
-            within = keyword("within", Constant(step.within))
-            return planc("flow_repeat_until", exprs.lower(step.condition), body, within)
-
-
-def _flow_call(exprs: Expressions, step: m.FlowCall) -> Call:
-    given = {"name": step.name, "every": step.every, "within": step.within}
-    use = []
-    if step.response_fields:
-        use.append(keyword("fields", List(positional(*map(Constant, step.response_fields)))))
-    if step.accepts != "none":
-        use.append(keyword("accepts", Constant(step.accepts)))
-    if step.is_checked:
-        use.append(keyword("is_checked", Constant(True)))
-    return planc(
-        "flow_call",
-        Constant(step.operation),
-        *map(exprs.lower, step.arguments),
-        *exprs.options(until=step.until),
-        *(keyword(name, Constant(value)) for name, value in given.items() if value is not None),
-        *use,
-    )
 
 
 def dialogue_step(exprs: Expressions, step: m.DialogueStep) -> Call:
@@ -162,6 +102,7 @@ def step(exprs: Expressions, node: m.Call) -> tuple[str, list[Argument]]:
         case m.PythonCall(reference=reference, arguments=given):
             lowered = [Argument(exprs.lower(each)) for each in given]
             return "python", [Argument(Constant(reference)), *lowered]
+    raise TypeError("only a flow can make this call")
 
 
 def condition(exprs: Expressions, node: m.Condition) -> Code:
@@ -171,6 +112,10 @@ def condition(exprs: Expressions, node: m.Condition) -> Code:
     if isinstance(node.call, m.PythonCall) and node.form == "ok":
         return python(exprs, node.call)
     has = [exprs.lower(node.has)] if node.has else []
+    if node.is_poll:
+        options = exprs.options(every=node.interval)
+        options += [keyword("name", Constant(node.result_name))] if node.result_name else []
+        return planc("polls", in_action(exprs, node.call), *has, *options)
     return planc(_OUTCOME_FUNCTIONS[node.form], in_action(exprs, node.call), *has)
 
 

@@ -7,8 +7,9 @@ from collections.abc import Mapping, Sequence
 
 from planc import model as m
 from planc.emit.action_lowering import Actions
-from planc.emit.call_lowering import dialogue_step, flow, headers, request, step
+from planc.emit.call_lowering import dialogue_step, headers, request, step
 from planc.emit.expression_lowering import Expressions
+from planc.emit.flow_lowering import flow
 from planc.emit.python_tree import (
     Argument,
     Call,

@@ -134,18 +134,22 @@ class ScenarioBodyWriter:
     def step(self, node: m.Statement, depth: int) -> None:
         """Write one statement of the scenario."""
         match node:
-            case m.Bind(is_mutable=True) | m.Together():
+            case m.Bind(is_mutable=True) | m.Bind(poll=m.WaitUntil()) | m.Together():
                 self.with_variables(node, depth)
             case m.Pick() if places_of((node,)):
                 self.pick(node, depth)
             case m.Bind():
                 self.bind(node, depth)
-            case m.Invoke(call=code):
-                self.write(in_scenario(self.exprs, code), depth, node)
+            case m.Invoke(call=sent):
+                self.write(in_scenario(self.exprs, sent), depth, node)
             case m.Run() | m.Over():
                 self.timeline(node, depth)
             case m.RepeatTimes(together=False) | m.For(together=False) | m.RepeatUntil() | m.When():
                 self.branch(node, depth)
+            case m.Within():
+                code = call("s.within", self.exprs.number(node.within))
+                self.write(code, depth, node, before="async with ", after=":")
+                self.block(node.body, depth + 1)
             case m.Mark(name=name):
                 text = self.at_once(name, self.exprs.lower(name), depth, node)
                 self.write(call("s.mark", text), depth, node, before="")

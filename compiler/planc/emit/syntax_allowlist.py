@@ -39,6 +39,7 @@ PLANC = frozenset(
         "generated", "steps", "amount",
         "container", "image_build", "depends_on", "job", "restart_policy", "version",
         "flow_let", "flow_when", "flow_for", "flow_repeat", "flow_repeat_until",
+        "flow_during", "flow_within", "flow_pick", "within", "polls",
         "flow", "flow_call", "flow_expect", "flow_wait", "form_body", "multipart_body",
         "dialogue_step", "subscribers", "pods", "release", "hook",
         "mock", "route", "reply", "forward_to", "clients", "machine", "transition", "schedule",
@@ -75,7 +76,7 @@ SCENARIO = frozenset(
         "mark", "eventually", "stays", "always", "never", "expect", "explore", "play",
         "let", "fetch", "each", "when", "times", "find_largest", "generated", "abort_when",
         "explore_together", "steps", "repeat_until", "refresh", "pick",
-        "part", "after_scenario", "keep",
+        "part", "after_scenario", "keep", "within",
     }
 )  # fmt: skip
 TIMELINE = frozenset({"at", "do", "always", "never"})

@@ -194,6 +194,12 @@ class _Collector:
                 # Its condition is checked last, so it observes the faults of its rounds.
                 self.add_children(timed)
                 self.add_check(timed, part.condition)
+            case m.Within():
+                # Its deadline is checked last too, and is about whatever its calls reach.
+                self.add_children(timed)
+                self.add_check(timed, part)
+            case m.Bind(poll=m.WaitUntil() as wait):
+                self.add_check(timed, wait)
             case m.AfterScenario():
                 pass  # No check sees what it does.
             case m.Invoke() | m.ExploreTogether():

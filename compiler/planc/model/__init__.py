@@ -17,17 +17,7 @@ from planc.model.calls import ClientCall as ClientCall
 from planc.model.calls import Condition as Condition
 from planc.model.calls import DialogueStep as DialogueStep
 from planc.model.calls import ExecCall as ExecCall
-from planc.model.calls import Flow as Flow
-from planc.model.calls import FlowBlock as FlowBlock
 from planc.model.calls import FlowCall as FlowCall
-from planc.model.calls import FlowExpect as FlowExpect
-from planc.model.calls import FlowFor as FlowFor
-from planc.model.calls import FlowLet as FlowLet
-from planc.model.calls import FlowRepeat as FlowRepeat
-from planc.model.calls import FlowRepeatUntil as FlowRepeatUntil
-from planc.model.calls import FlowStep as FlowStep
-from planc.model.calls import FlowWait as FlowWait
-from planc.model.calls import FlowWhen as FlowWhen
 from planc.model.calls import HttpCall as HttpCall
 from planc.model.calls import LogLine as LogLine
 from planc.model.calls import Probe as Probe
@@ -145,6 +135,7 @@ from planc.model.statements import Explore as Explore
 from planc.model.statements import ExploreTogether as ExploreTogether
 from planc.model.statements import FaultInjection as FaultInjection
 from planc.model.statements import FaultUse as FaultUse
+from planc.model.statements import Flow as Flow
 from planc.model.statements import For as For
 from planc.model.statements import GeneratedValues as GeneratedValues
 from planc.model.statements import Heal as Heal
@@ -170,6 +161,7 @@ from planc.model.statements import Wait as Wait
 from planc.model.statements import WaitUntil as WaitUntil
 from planc.model.statements import WeightedChoice as WeightedChoice
 from planc.model.statements import When as When
+from planc.model.statements import Within as Within
 from planc.model.targets import Pods as Pods
 from planc.model.targets import Release as Release
 from planc.model.targets import ReleaseFile as ReleaseFile

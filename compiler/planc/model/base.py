@@ -7,6 +7,7 @@ write a model as JSON or to validate JSON.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any, ClassVar, Self, dataclass_transform
 
 from planc.source.span import Span
@@ -82,6 +83,18 @@ def fields(kind: type[Part]) -> tuple[tuple[str, Any], ...]:
                     result[name] = base.__dict__.get(name, result.get(name, _MISSING))
         _FIELDS[kind] = tuple(result.items())
     return _FIELDS[kind]
+
+
+def walk(part: Any) -> Iterator[Part]:
+    """Yield `part` and its descendants in pre-order, following the order of the fields."""
+    pending = [part]
+    while pending:
+        current = pending.pop()
+        if isinstance(current, Part):
+            yield current
+            pending.extend(reversed(current.__dict__.values()))
+        elif type(current) is tuple:
+            pending.extend(reversed(current))
 
 
 def _adapter(kind: type[Part]) -> Any:

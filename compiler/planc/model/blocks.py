@@ -22,7 +22,7 @@ def outside_timelines(body: Iterable[m.Statement]) -> Iterator[m.Statement]:
             case m.Pick():
                 for choice in statement.choices:
                     yield from outside_timelines(choice.body)
-            case m.At() | m.Together() | m.For():
+            case m.At() | m.Together() | m.For() | m.Within():
                 yield from outside_timelines(statement.body)
             case m.RepeatTimes() | m.RepeatEvery() | m.RepeatUntil():
                 yield from outside_timelines(statement.body)

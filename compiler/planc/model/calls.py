@@ -4,10 +4,9 @@ calls.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from typing import Literal
 
-from planc.model.base import Item, Markable
+from planc.model.base import Item
 from planc.model.expressions import Expression, PythonCall, Reference
 from planc_vocabulary.flow_errors import AcceptedErrors
 
@@ -97,97 +96,17 @@ class ProtocolRequest(Item):
 
 
 class FlowCall(Item):
+    """A call in a flow, of an operation of the flow's own client."""
+
     kind: Literal["flow call"] = "flow call"
     operation: str
     arguments: tuple[Expression, ...]
-    name: str | None = None
-    """The name under which later steps find the operation's value."""
-    until: Expression | None = None
-    every: float | None = None
-    within: float | None = None
-    is_update: bool = False
-    """True for `set`, and false for `let`."""
     response_fields: tuple[str, ...] = ()
-    """The fields of the response that later steps read through `name`."""
+    """The fields of the response that the flow reads."""
     accepts: AcceptedErrors = "none"
-    is_checked: bool = False
-    """True for the call of `expect call`. Its `name` stands for the response, which the next step
-    checks.
-    """
 
 
-class FlowLet(Item):
-    """A `let` or a `set` without a call."""
-
-    kind: Literal["flow let"] = "flow let"
-    name: str
-    value: Expression
-
-
-class FlowExpect(Markable):
-    kind: Literal["flow expect"] = "flow expect"
-    condition: Expression
-
-
-class FlowWait(Item):
-    kind: Literal["flow wait"] = "flow wait"
-    seconds: float
-
-
-class FlowWhen(Item):
-    kind: Literal["flow when"] = "flow when"
-    condition: Expression
-    body: tuple[FlowStep, ...]
-    otherwise: tuple[FlowStep, ...]
-
-
-class FlowFor(Item):
-    kind: Literal["flow for"] = "flow for"
-    name: str
-    values: Expression
-    body: tuple[FlowStep, ...]
-
-
-class FlowRepeat(Item):
-    kind: Literal["flow repeat"] = "flow repeat"
-    times: Expression
-    body: tuple[FlowStep, ...]
-
-
-class FlowRepeatUntil(Item):
-    kind: Literal["flow repeat until"] = "flow repeat until"
-    condition: Expression
-    within: float
-    body: tuple[FlowStep, ...]
-
-
-FlowBlock = FlowWhen | FlowFor | FlowRepeat | FlowRepeatUntil
-FlowStep = FlowCall | FlowLet | FlowExpect | FlowWait | FlowBlock
-
-
-class Flow(Item):
-    """An operation that calls other operations of its client."""
-
-    kind: Literal["flow"] = "flow"
-    steps: tuple[FlowStep, ...]
-
-    @property
-    def calls(self) -> tuple[FlowCall, ...]:
-        """Its calls, with those in blocks."""
-        return tuple(_calls_in(self.steps))
-
-
-def _calls_in(steps: tuple[FlowStep, ...]) -> Iterator[FlowCall]:
-    for step in steps:
-        if isinstance(step, FlowCall):
-            yield step
-        if isinstance(step, FlowBlock):
-            yield from _calls_in(step.body)
-        if isinstance(step, FlowWhen):
-            yield from _calls_in(step.otherwise)
-
-
-Call = ClientCall | HttpCall | ExecCall | PythonCall
+Call = ClientCall | HttpCall | ExecCall | PythonCall | FlowCall
 
 
 class CallOutcome(Item):
@@ -198,6 +117,12 @@ class CallOutcome(Item):
     form: str
     """"ok", "has" (the response satisfies `has`), "fails" or "late"."""
     has: Expression | None = None
+    is_poll: bool = False
+    """Whether `has` follows `until`, and so heeds only the errors whose status it tests for."""
+    interval: Expression | None = None
+    """The pause between the attempts of such a call."""
+    result_name: str | None = None
+    """The name under which `has` can read the result of the call."""
 
 
 Condition = Expression | CallOutcome

@@ -9,20 +9,19 @@ from __future__ import annotations
 
 from typing import Literal
 
-from planc.model.base import Item
+from planc.model.base import Item, walk
 from planc.model.calls import (
     Action,
     ClientCall,
     DialogueStep,
     ExecCall,
-    Flow,
     Probe,
     ProtocolRequest,
     Request,
 )
 from planc.model.compose import Compose
 from planc.model.expressions import Constant, Expression, Reference
-from planc.model.statements import Place, Statement
+from planc.model.statements import Eventually, Expect, Flow, Place, Statement, Stays
 from planc.model.targets import Pods, Release
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names, parse_meaning
 from planc_vocabulary.port_selection import declares
@@ -309,6 +308,11 @@ class Operation(Item):
         """The operations that it calls if it is a flow."""
         steps = self.action.calls if isinstance(self.action, Flow) else ()
         return tuple(step.operation for step in steps)
+
+    @property
+    def has_check(self) -> bool:
+        """Whether it is a flow that checks something."""
+        return any(isinstance(each, Expect | Eventually | Stays) for each in walk(self.action))
 
 
 class ClientTls(Item):

@@ -175,7 +175,7 @@ def _runs_on_host(plan: m.Plan, part: m.Part) -> bool:
 
 
 def _has_flow_check(plan: m.Plan, workload: m.Workload) -> bool:
-    return any(isinstance(each, m.FlowExpect) for each in _sent_parts(plan, workload))
+    return any(isinstance(e, m.Operation) and e.has_check for e in _sent_parts(plan, workload))
 
 
 def _sent_parts(plan: m.Plan, workload: m.Workload) -> Iterator[m.Part]:

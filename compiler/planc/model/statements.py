@@ -6,8 +6,8 @@ from __future__ import annotations
 
 from typing import Literal
 
-from planc.model.base import Item, Markable
-from planc.model.calls import Call, ClientCall, Condition
+from planc.model.base import Item, Markable, walk
+from planc.model.calls import Call, ClientCall, Condition, FlowCall
 from planc.model.cross_service import ExpectAgrees, ExpectAppears
 from planc.model.expressions import Expression, Measure, PythonCall, Reference, Window
 from planc_vocabulary.faults import ON_PORT
@@ -29,6 +29,8 @@ class Bind(Item):
     """Whether some `set` may change the variable, so that its uses can have other values."""
     is_update: bool = False
     """Whether this is a `set`."""
+    poll: WaitUntil | None = None
+    """The wait that repeats the call, if `until` follows it."""
 
 
 class Invoke(Item):
@@ -136,6 +138,12 @@ class Mark(Item):
 
 class Together(Item):
     kind: Literal["together"] = "together"
+    body: tuple[Statement, ...]
+
+
+class Within(Item):
+    kind: Literal["within"] = "within"
+    within: Expression
     body: tuple[Statement, ...]
 
 
@@ -417,6 +425,7 @@ Statement = (
     | WaitUntil
     | Mark
     | Together
+    | Within
     | AfterScenario
     | Eventually
     | Always
@@ -431,3 +440,15 @@ Statement = (
     | FaultUse
     | Expect
 )
+
+
+class Flow(Item):
+    """An operation that calls other operations of its client."""
+
+    kind: Literal["flow"] = "flow"
+    steps: tuple[Statement, ...]
+
+    @property
+    def calls(self) -> tuple[FlowCall, ...]:
+        """Its calls, with those in blocks."""
+        return tuple(dict.fromkeys(each for each in walk(self) if isinstance(each, FlowCall)))

@@ -6,22 +6,11 @@ from collections.abc import Iterator
 from typing import Any
 
 from planc.model.base import Part
+from planc.model.base import walk as walk
 from planc.model.declarations import Service
 from planc.model.expressions import Reference
 from planc.model.plan import Plan, Scenario
 from planc.model.statements import FaultUse, Version
-
-
-def walk(part: Any) -> Iterator[Part]:
-    """Yield `part` and its descendants in pre-order, following the order of the fields."""
-    pending = [part]
-    while pending:
-        current = pending.pop()
-        if isinstance(current, Part):
-            yield current
-            pending.extend(reversed(current.__dict__.values()))
-        elif type(current) is tuple:
-            pending.extend(reversed(current))
 
 
 def walk_scenario(plan: Plan, scenario: Part) -> Iterator[Part]:

@@ -23,7 +23,6 @@ from planc.syntax.delimiter_errors import (
 )
 from planc.syntax.error_context import ErrorContext
 from planc.syntax.expected_tokens import describe, keywords, line_keywords
-from planc.syntax.flow_errors import statement_in_flow
 from planc.syntax.foreign_syntax_rewrites import Line, is_valid_in, suggest_rewrite
 from planc.syntax.lalr import LalrParser
 from planc.syntax.similar_examples import examples
@@ -169,7 +168,6 @@ def unexpected(context: ErrorContext) -> Diagnostic:
 
 _DELIMITER_CHECKS: tuple[_Check, ...] = (unclosed, unterminated_string, stray_brace, missing_brace)
 _CHECKS: tuple[_Check, ...] = (
-    statement_in_flow,
     known_error,
     unclosed_bracket,
     unknown_word,

@@ -225,6 +225,8 @@ class ClientCall(Node):
     """The argument of `from`: a cluster node, or a string that names a host."""
     headers: tuple[tuple[Expr, Expr], ...] = ()
     timeout: Expr | None = None
+    is_setup: bool = False
+    """Whether `as setup` follows. In a flow, `client` may also be empty."""
 
 
 class DialogueSend(Node):
@@ -305,9 +307,18 @@ Probe = HttpCall | ExecCall | PythonCall | TcpCheck | LogCheck | GrpcCall
 # --- statements ---------------------------------------------------------------------------------
 
 
+class Poll(Node):
+    """`until CONDITION every D within D`, after a call."""
+
+    until: Expr
+    every: Expr | None
+    within: Expr
+
+
 class Let(Node):
     name: Name
     value: Expr | AnyCall
+    poll: Poll | None = None
 
 
 class Assign(Node):
@@ -315,10 +326,12 @@ class Assign(Node):
 
     name: Name
     value: Expr | AnyCall
+    poll: Poll | None = None
 
 
 class CallStatement(Node):
     call: AnyCall
+    poll: Poll | None = None
 
 
 class KnownBug(Node):
@@ -418,6 +431,11 @@ class Mark(Node):
 
 
 class Together(Node):
+    body: tuple[Statement, ...]
+
+
+class Within(Node):
+    within: Expr
     body: tuple[Statement, ...]
 
 
@@ -881,73 +899,8 @@ class ProtocolRequest(Node):
     """The children of the grammar rule. An absent optional part is None."""
 
 
-class FlowCall(Node):
-    name: Name | None
-    operation: Name
-    arguments: tuple[Expr, ...]
-    until: Expr | None = None
-    every: Expr | None = None
-    within: Expr | None = None
-    is_setup: bool = False
-    is_update: bool = False
-    """True for `set`, and false for `let`."""
-    client: Name | None = None
-    """The client in `call CLIENT.OPERATION()`, which must be the flow's own."""
-
-
-class FlowLet(Node):
-    name: Name
-    value: Expr
-    is_update: bool
-
-
-class FlowExpect(Node):
-    condition: Expr
-    xfail: KnownBug | None = None
-
-
-class FlowExpectCall(Node):
-    """`expect call` in a flow. `form` is that of a `CallOutcome`."""
-
-    call: FlowCall
-    form: str = "ok"
-    has: Expr | None = None
-    xfail: KnownBug | None = None
-
-
-class FlowWait(Node):
-    duration: Expr
-
-
-class FlowWhen(Node):
-    condition: Expr
-    body: tuple[FlowStep, ...]
-    otherwise: tuple[FlowStep, ...] | None
-
-
-class FlowFor(Node):
-    name: Name
-    values: Expr
-    body: tuple[FlowStep, ...]
-
-
-class FlowRepeat(Node):
-    times: Expr
-    body: tuple[FlowStep, ...]
-
-
-class FlowRepeatUntil(Node):
-    condition: Expr
-    within: Expr
-    body: tuple[FlowStep, ...]
-
-
-FlowBlock = FlowWhen | FlowFor | FlowRepeat | FlowRepeatUntil
-FlowStep = FlowCall | FlowLet | FlowExpect | FlowExpectCall | FlowWait | FlowBlock | Broken
-
-
 class Flow(Node):
-    steps: tuple[FlowStep, ...]
+    body: tuple[Statement, ...]
 
 
 class Resume(Node):
@@ -1203,7 +1156,7 @@ Statement = (
     Let | CallStatement | Run | Over | At | RepeatTimes | RepeatEvery | Pick | For | When | Wait
     | Assign | RepeatUntil | TitledPart | AfterScenario
     | WaitUntil | Mark | Together | Eventually | Always | Never | Stays | Explore | Play | Heal
-    | Abort | ExploreTogether
+    | Abort | ExploreTogether | Within
     | Fault | FaultCall | Expect | Broken
 )  # fmt: skip
 

@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Container, Generator, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from math import inf
+from typing import Any, NamedTuple
 
 from planc_runtime.clients.flow_results import ResultUse
 from planc_runtime.clients.outcome import ACCEPTED, build_reply, class_of_unreadable
@@ -16,6 +17,7 @@ from planc_runtime.history.http_not_found import CREATING_VERBS
 from planc_runtime.history.operation_kinds import (
     CHECKPOINTS,
     EXPECT,
+    MISSED_BLOCK,
     PASSED,
     REJECTED_SESSION,
     STOPPED_AT,
@@ -38,6 +40,9 @@ _ACCEPTED = Reply(Outcome.UNKNOWN, error="202", error_class=ReplyClass.ACCEPTED)
 _UNREADABLE = (LookupError, TypeError, ValueError, ArithmeticError)
 _ROUND_PAUSE = 0.001
 """Lets time pass and other clients run, even if a round of `repeat until` sends nothing."""
+_ROUNDING = 1e-6
+
+Seconds = Callable[[Scope], float]
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,8 +50,8 @@ class Poll:
     until: Callable[[Scope], Any]
     statuses: frozenset[int | str]
     """The statuses that the condition tests for. Other errors never satisfy it."""
-    every: float
-    within: float
+    every: Seconds
+    within: Seconds
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,7 +102,37 @@ class ForStep:
 class UntilStep:
     text: str
     holds: Callable[[Scope], bool]
-    within: float
+    within: Seconds
+    exit: int
+
+
+@dataclass(frozen=True, slots=True)
+class PauseStep:
+    text: str
+    seconds: Seconds
+
+
+@dataclass(frozen=True, slots=True)
+class DuringStep:
+    text: str
+    seconds: Seconds
+    every: float
+    exit: int
+
+
+@dataclass(frozen=True, slots=True)
+class WithinStep:
+    text: str
+    seconds: Seconds
+    exit: int
+
+
+class _Limit(NamedTuple):
+    """The deadline of a `within` block that the flow is in."""
+
+    deadline: float
+    seconds: float
+    head: int
     exit: int
 
 
@@ -107,8 +142,9 @@ class EndStep:
     names: frozenset[str]
 
 
-BoundStep = CallStep | CheckStep | LetStep | WhenStep | ForStep | UntilStep | EndStep | float
-"""A step of `plan.flows`, with functions for its expressions. A number is a pause in seconds."""
+HeadStep = WhenStep | ForStep | UntilStep | DuringStep | WithinStep
+BoundStep = CallStep | PauseStep | CheckStep | LetStep | HeadStep | EndStep
+"""A step of `plan.flows`, with functions for its expressions."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,7 +181,9 @@ class FlowRun:
     _changed: bool = False
     _needed_login: bool = False
     _unconfirmed: Reply | None = None
-    _deadlines: dict[int, float] = field(default_factory=dict)
+    _loop_times: dict[int, tuple[float, float]] = field(default_factory=dict)
+    """The end and the seconds of each running loop that has a time."""
+    _limits: tuple[_Limit, ...] = ()
     _growth: dict[str, GrowthCheck] = field(default_factory=dict)
 
     def through(self, positions: Container[int]) -> Steps:
@@ -159,13 +197,14 @@ class FlowRun:
                 saved[position] = dict(self.names)
             if isinstance(step := self.flow.steps[position], CallStep):
                 result = yield from self._call(step)
-            elif isinstance(step, float):
-                yield step
-                result = position + 1
+            elif isinstance(step, PauseStep):
+                result = yield from self._pause(step)
             else:
-                if isinstance(step, UntilStep) and position < previous:
-                    yield _ROUND_PAUSE
+                if position < previous:
+                    yield from self._pause_between_rounds(step)
                 result = self._compute(step)
+            if self._limits:
+                result = self._unless_late(result)
             if isinstance(result, Reply):
                 reply = _with_extra(result, {STOPPED_AT: position})
                 break
@@ -179,20 +218,55 @@ class FlowRun:
             return reply
         return _with_extra(reply, {PASSED: sorted(passed), CHECKPOINTS: list(saved.items())})
 
+    def _pause(self, step: PauseStep) -> Generator[Action, Any, int | Reply]:
+        try:
+            seconds = step.seconds(self.names)
+        except _UNREADABLE as problem:
+            return self._unreadable(problem, step.text)
+        yield seconds
+        return self.position + 1
+
+    def _pause_between_rounds(self, head: BoundStep) -> Generator[Action, Any, None]:
+        if isinstance(head, UntilStep):
+            yield _ROUND_PAUSE
+        elif isinstance(head, DuringStep) and self.position in self._loop_times:
+            end, _ = self._loop_times[self.position]
+            yield max(0.0, min(head.every, end - self.clock()))
+
+    def _unless_late(self, result: int | Reply) -> int | Reply:
+        """Stop a flow that has missed the deadline of a block. A false `expect` says more."""
+        late = min(self._limits)
+        if isinstance(result, int):
+            self._limits = tuple(each for each in self._limits if result < each.exit)
+        elif WITNESS in (result.extra or ()):
+            return result
+        if self.clock() <= late.deadline + _ROUNDING:
+            return result
+        # The request that has stopped the flow may have taken effect.
+        self._changed |= isinstance(result, Reply) and result.outcome is Outcome.UNKNOWN
+        reply = self._missed(f"a block did not end within {late.seconds:g} s")
+        return _with_extra(reply, {MISSED_BLOCK: late.head})
+
+    def _missed(self, text: str) -> Reply:
+        outcome = Outcome.UNKNOWN if self._changed else Outcome.FAIL
+        return Reply(outcome, None, f"timeout: {text}", self._node, {}, ReplyClass.MISSED_DEADLINE)
+
     def _call(self, step: CallStep) -> Generator[Action, Any, int | Reply]:
         operation = self.operation
         try:
             request = step, step.arguments(self.names)
+            times = step.poll and (step.poll.every(self.names), step.poll.within(self.names))
         except _UNREADABLE as problem:
             return self._unreadable(problem, step.operation)
         is_error = False
         began = self.clock() if step.use.fields else 0.0
-        if step.poll is not None:
-            reply, held, effect = yield from _poll(request, step.poll, self.names, self.clock)
+        if times:
+            reply, held, effect = yield from _poll(request, *times, self.names, self.clock)
             self._changed = self._changed or effect
             self._needed_login |= REJECTED_SESSION in (reply.extra or ())
             if not held:
-                return _gave_up(operation, step, reply, self._changed)
+                return _gave_up(operation, step, times[1], reply, self._changed)
+            is_error = step.use.is_checked and reply.reply_class not in _CONTINUES
             self._unconfirmed = None
         else:
             reply = yield request
@@ -218,9 +292,7 @@ class FlowRun:
                 self._keep_texts(step.name, None)
         return self.position + 1
 
-    def _compute(
-        self, step: CheckStep | LetStep | WhenStep | ForStep | UntilStep | EndStep
-    ) -> int | Reply:
+    def _compute(self, step: CheckStep | LetStep | HeadStep | EndStep) -> int | Reply:
         following = self.position + 1
         if isinstance(step, CheckStep):
             values = step.violation(self.names)
@@ -247,6 +319,13 @@ class FlowRun:
                     return self._next_value(step)
                 case UntilStep():
                     return self._next_round(step)
+                case DuringStep():
+                    return self._next_observation(step)
+                case WithinStep():
+                    seconds = step.seconds(self.names)
+                    limit = _Limit(self.clock() + seconds, seconds, self.position, step.exit)
+                    self._limits += (limit,)
+                    return following
         except _UNREADABLE as problem:
             return _with_extra(self._unreadable(problem, step.text), {WITNESS: str(problem)})
 
@@ -269,16 +348,30 @@ class FlowRun:
         # A checkpoint shares the earlier dictionary.
         self.names[CELL_TEXTS] = {**self.names[CELL_TEXTS], name: texts}
 
+    def _time_of_loop(self, duration: Seconds) -> tuple[float, float]:
+        if self.position not in self._loop_times:
+            seconds = duration(self.names)
+            self._loop_times[self.position] = self.clock() + seconds, seconds
+        return self._loop_times[self.position]
+
     def _next_round(self, step: UntilStep) -> int | Reply:
-        deadline = self._deadlines.setdefault(self.position, self.clock() + step.within)
+        deadline, seconds = self._time_of_loop(step.within)
         if step.holds(self.names):
-            del self._deadlines[self.position]
+            del self._loop_times[self.position]
             return step.exit
         if self.clock() < deadline:
             return self.position + 1
-        error = f"timeout: `{step.text}` did not hold within {step.within:g} s"
-        outcome = Outcome.UNKNOWN if self._changed else Outcome.FAIL
-        return Reply(outcome, None, error, self._node, {}, ReplyClass.MISSED_DEADLINE)
+        return self._missed(f"`{step.text}` did not hold within {seconds:g} s")
+
+    def _next_observation(self, step: DuringStep) -> int:
+        """The round that begins when the time is over is the last one."""
+        end, seconds = self._time_of_loop(step.seconds)
+        if end == -inf:
+            del self._loop_times[self.position]
+            return step.exit
+        if self.clock() >= end - _ROUNDING:
+            self._loop_times[self.position] = -inf, seconds
+        return self.position + 1
 
     def _unreadable(self, problem: Exception, reader: str) -> Reply:
         error = f"cannot read the answer: {problem}, for `{reader}`"
@@ -306,19 +399,26 @@ def _unconfirmed(reply: Reply, flow: FlowSpec) -> Reply | None:
 
 
 def _poll(
-    request: tuple[CallStep, Arguments], poll: Poll, names: Scope, clock: Callable[[], float]
+    request: tuple[CallStep, Arguments],
+    every: float,
+    within: float,
+    names: Scope,
+    clock: Callable[[], float],
 ) -> Generator[Action, Any, tuple[Reply, bool, bool]]:
     """Return the last reply, whether the condition held, and whether data may have changed."""
-    step, deadline, changed = request[0], clock() + poll.within, False
+    step, deadline, changed = request[0], clock() + within, False
+    poll = step.poll
+    assert poll is not None
     while True:
         sent = clock()
         reply: Reply = yield request
         changed = changed or (step.changes and reply.outcome is not Outcome.FAIL)
         status = reply.fields.get("status")
-        if reply.reply_class in _CONTINUES or status in poll.statuses:
+        is_heeded = reply.reply_class in _CONTINUES or status in poll.statuses
+        if is_heeded or step.use.goes_on_after(reply):
             visible = {VALUE_FIELD: reply.value, **reply.fields, **names}
             if step.name is not None:
-                step.use.bind(visible, step.name, reply, clock() - sent, is_error=False)
+                step.use.bind(visible, step.name, reply, clock() - sent, is_error=not is_heeded)
             try:
                 if poll.until(visible):
                     return reply, True, changed
@@ -326,12 +426,13 @@ def _poll(
                 pass  # A pending result often lacks the fields of a finished one.
         if (left := deadline - clock()) <= 0:
             return reply, False, changed
-        yield min(poll.every, left)
+        yield min(every, left)
 
 
-def _gave_up(operation: OperationSpec, step: CallStep, last: Reply, changed: bool) -> Reply:
-    assert step.poll is not None
-    error = f"timeout: `{step.operation}` did not meet its condition within {step.poll.within:g} s"
+def _gave_up(
+    operation: OperationSpec, step: CallStep, within: float, last: Reply, changed: bool
+) -> Reply:
+    error = f"timeout: `{step.operation}` did not meet its condition within {within:g} s"
     error += f" (last error: {last.error})" if last.error else ""
     found = ReplyClass.MISSED_DEADLINE
     is_missing = (last.error_class or last.reply_class) in _NO_KEY

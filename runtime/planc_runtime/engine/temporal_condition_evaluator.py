@@ -32,6 +32,7 @@ from planc_runtime.engine.monitor.condition_sampler import (
 )
 from planc_runtime.engine.monitor.status_poller import SILENCE_GRACE, Observer
 from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.patience import PROMPT
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -187,7 +188,10 @@ class Conditions:
         """
         began = self.context.now()
         last = Sample(None, [f"{condition.step.describe()} had not completed"])
-        pause = _CALL_RETRY_INTERVAL
+        every = condition.poll and condition.poll.every
+        await self.context.prepare(every)
+        pause = _CALL_RETRY_INTERVAL if every is None else number(every, self.context.scope())
+        backs_off = self.backs_off and every is None
         with contextlib.suppress(TimeoutError), failing_over(condition):
             async with asyncio.timeout(within):
                 for attempt in itertools.count():
@@ -199,7 +203,7 @@ class Conditions:
                     if on_miss is not None:
                         on_miss(last)
                     await asyncio.sleep(pause)
-                    pause = min(2 * pause, _LONGEST_BACKOFF) if self.backs_off else pause
+                    pause = min(2 * pause, _LONGEST_BACKOFF) if backs_off else pause
         return None, last
 
     async def sample_call(
@@ -324,19 +328,20 @@ class Conditions:
             failed, result=Result.INCONCLUSIVE, measured=measured, kind=ResultKind.OVERLOAD
         )
 
-    async def wait_until(self, condition: Any, within: float, on_miss: OnMiss = None) -> None:
-        """Wait until a condition holds. Raises WaitTimedOut, or Inconclusive."""
+    async def wait_until(self, condition: Any, within: float, on_miss: OnMiss = None) -> Sample:
+        """Wait for a sample that meets a condition. Raises WaitTimedOut, or Inconclusive."""
         began = self.context.now()
         with failing_over(condition):
             after, last, dead = await self.unless_in_vain(condition, within, began, on_miss)
             if after is not None:
-                return
+                return last
             if dead:
                 raise self._explained(_in_vain(last, within, dead), condition, last)
             extension, last = await self._extend(condition, within, began, last)
         if extension is None or extension.evidence is not Evidence.HOLDS:
             raise self._explained(not_in_time(last, within, extension), condition, last)
         self.extender.mention(f"`wait until {describe(condition)}`", within, extension)
+        return last
 
     async def _extend(
         self, condition: Any, within: float, since: float, last: Sample

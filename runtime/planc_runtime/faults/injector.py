@@ -67,6 +67,7 @@ from planc_runtime.plan.actions import (
     Together,
     Weighted,
     When,
+    Within,
 )
 from planc_runtime.plan.ambiguous_names import stable_text
 from planc_runtime.plan.expr import Expr, NamedValue, let, value_of
@@ -212,6 +213,11 @@ class FaultInjector:
                     await self._run_in_sequence(action.actions)
                 # The rounds themselves record whether the body has run.
                 self._pending.discard(entry)
+            case Within():
+                entry.progress = "it had begun, but not finished"
+                async with self._statements.within(action.seconds, action.location):
+                    await self._run_in_sequence(action.actions)
+                complete()
             case Sequence_():
                 complete()
                 await self._sequence(action)
@@ -636,7 +642,7 @@ def _may_start_node(action: Action) -> bool:
             return False
         case Fault():
             return action.kind == "start" or action.kind in HEALED_BY_START
-        case Sequence_() | Together() | Repeat() | RepeatEvery() | RepeatUntil() | At():
+        case Sequence_() | Together() | Repeat() | RepeatEvery() | RepeatUntil() | At() | Within():
             return any(map(_may_start_node, action.actions))
         case When():
             return any(map(_may_start_node, (*action.then, *action.otherwise)))

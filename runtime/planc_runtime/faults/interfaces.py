@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager
 from random import Random
 from typing import TYPE_CHECKING, Any, Protocol, runtime_checkable
 
@@ -131,6 +132,10 @@ class Statements(Protocol):
     async def when_in_block(self, condition: Any, *, is_alone: bool) -> bool: ...
 
     def rounds(self, count: int) -> Iterator[int]: ...
+
+    def within(
+        self, seconds: Any, location: SourceLocation | None
+    ) -> AbstractAsyncContextManager[None]: ...
 
     def rounds_until(
         self, condition: Any, within: Any, location: SourceLocation | None

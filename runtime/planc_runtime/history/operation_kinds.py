@@ -21,6 +21,8 @@ EXPECT, WITNESS = "expect", "witness"
 """The condition of the `expect` that stopped a flow, and the values that made it false. A step
 that could not compute its value has only a witness.
 """
+MISSED_BLOCK = "missed_block"
+"""The position of the `within` block whose deadline a flow has missed."""
 STOPPED_AT = "stopped_at"
 """The position of the step at which a flow stopped, counted from 0."""
 PASSED = "passed"

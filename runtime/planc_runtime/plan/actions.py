@@ -169,6 +169,19 @@ class RepeatUntil(Action):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class Within(Action):
+    """Actions that run in order, and must end by a deadline."""
+
+    seconds: Any
+    actions: tuple[Action, ...]
+    location: SourceLocation | None = None
+
+    def describe(self) -> str:
+        inner = "; ".join(action.describe() for action in self.actions)
+        return f"within {describe(self.seconds)}s {{ {inner} }}"
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class At(Action):
     """Actions that are scheduled on the running timeline, as by an `at` inside a `for`."""
 
@@ -267,6 +280,11 @@ def repeat(times: Any, *actions: Action, together: bool = False) -> Action:
 def repeat_until(condition: Any, within: Any, *actions: Action) -> Action:
     """Repeat actions until a condition holds, which must happen within some seconds."""
     return RepeatUntil(condition, within, actions, caller_location())
+
+
+def within(seconds: Any, *actions: Action) -> Action:
+    """Run actions in order, which must have ended after some seconds."""
+    return Within(seconds, actions, caller_location())
 
 
 def do_at(seconds: Any, *actions: Action) -> Action:

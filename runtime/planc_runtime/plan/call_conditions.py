@@ -14,13 +14,15 @@ from planc_runtime.plan.actions import Action, Step
 from planc_runtime.plan.expr import (
     AsyncExpr,
     Binary,
+    CallResult,
     Expr,
+    NamedValue,
     Var,
     describe,
     only_expressions,
     prefetch,
 )
-from planc_runtime.plan.scope import Missing, NotObserved, Scope
+from planc_runtime.plan.scope import Missing, NotObserved, Scope, response_name
 from planc_runtime.plan.truth import is_true
 
 ExpectedOutcome = Literal["ok", "fails", "late", "has"]
@@ -52,6 +54,21 @@ class CallOutcome:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class Polling:
+    """The details of a call with `until`."""
+
+    statuses: frozenset[int | str]
+    """The statuses that the condition tests for. Other errors never satisfy it."""
+    every: Any = None
+    name: str | None = None
+    """The name under which the condition can read the result."""
+
+    def heeds(self, outcome: CallOutcome) -> bool:
+        status = outcome.names.get("status", outcome.names.get("exit"))
+        return outcome.ok or status in self.statuses
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class CallCondition(AsyncExpr):
     """A condition that holds if a call has the expected outcome."""
 
@@ -59,6 +76,7 @@ class CallCondition(AsyncExpr):
     wanted: ExpectedOutcome
     has: Any = None
     """With "has", the condition on the response. It applies to any outcome."""
+    poll: Polling | None = None
 
     @property
     def query(self) -> tuple[str, tuple[Any, ...]]:
@@ -99,11 +117,15 @@ class CallCondition(AsyncExpr):
                 return not outcome.ok and not outcome.invalid_request
             case "late":
                 return outcome.late
+        if self.poll is not None and not self.poll.heeds(outcome):
+            return False
         if outcome.assume_absent is not None and _uses(self.has, "value"):
             outcome.assume_absent()
         return is_true(self.has, self._inside(scope, outcome))
 
     def describe(self) -> str:
+        if self.poll is not None:
+            return f"{self.step.describe()} until {describe(self.has)}"
         ends = {"ok": "", "fails": " fails", "late": " times out", "has": " has "}[self.wanted]
         return f"{self.step.describe()}{ends}{describe(self.has) if self.wanted == 'has' else ''}"
 
@@ -131,7 +153,24 @@ class CallCondition(AsyncExpr):
 
     def _inside(self, scope: Scope, outcome: CallOutcome) -> Scope:
         absent = {} if outcome.assume_absent is None else {"value": None}
-        return replace(scope, names={**scope.names, **absent, **outcome.names})
+        names = {**scope.names, **absent, **outcome.names}
+        if self.poll is not None and self.poll.name is not None:
+            is_operation = self.step.kind == "call"
+            names[self.poll.name] = names.get("value") if is_operation else dict(outcome.names)
+            names[response_name(self.poll.name)] = outcome.names if is_operation else {}
+        return replace(scope, names=names)
+
+    def result_of(self, outcome: CallOutcome) -> Expr:
+        """Return what `let` names after the call has had this outcome."""
+        fields, location = dict(outcome.names), self.step.location
+        quotes = () if outcome.quote is None else (outcome.quote,)
+        if self.step.kind == "http":
+            return NamedValue(fields, None, location, quotes=quotes)
+        if self.step.kind == "exec":
+            metadata = {"latency": fields.pop("latency", None)}
+            return CallResult(fields, None, location, metadata, quotes=quotes)
+        value, call = fields.pop("value", None), f"the earlier `{self.step.describe()}`"
+        return CallResult(value, None, location, fields, call=call, quotes=quotes)
 
 
 def _uses(condition: Any, name: str) -> bool:
@@ -167,6 +206,14 @@ def times_out(call: Action) -> Expr:
 def answers(call: Action, has: Any) -> Expr:
     """Build a condition on the response to a call."""
     return _call_condition(call, "has", has)
+
+
+def polls(call: Action, until: Any, *, every: Any = None, name: str | None = None) -> Expr:
+    """Build the condition that a call succeeds with a response for which `until` holds."""
+    from planc_runtime.plan.status_code_extraction import awaited_statuses
+
+    assert isinstance(call, Step)
+    return CallCondition(call, "has", until, Polling(awaited_statuses(until), every, name))
 
 
 def _call_condition(call: Action, wanted: ExpectedOutcome, has: Any = None) -> Expr:

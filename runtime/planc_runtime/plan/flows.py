@@ -25,8 +25,8 @@ class FlowCall:
     name: str | None = None
     """The name under which later steps find the operation's value."""
     until: Any = None
-    every: float = POLL_INTERVAL
-    within: float = 0.0
+    every: Any = POLL_INTERVAL
+    within: Any = 0.0
     fields: tuple[str, ...] = field(default=(), kw_only=True)
     """The fields of the response that later steps read through `name`."""
     accepts: AcceptedErrors = field(default="none", kw_only=True)
@@ -47,7 +47,7 @@ class FlowExpect:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class FlowWait:
-    seconds: float
+    seconds: Any
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -63,7 +63,7 @@ class FlowHead:
     """The step that decides whether a block runs."""
 
     value: Any
-    """The condition, the values or the number of rounds."""
+    """The condition, the values, the number of rounds or the seconds."""
     exit: int = 0
     """The position at which the flow continues if the block does not run."""
 
@@ -81,8 +81,25 @@ class FlowFor(FlowHead):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class FlowUntil(FlowHead):
-    within: float = 0.0
+    within: Any = 0.0
     location: SourceLocation | None = None
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class FlowDuring(FlowHead):
+    """The head of a block that is repeated for some seconds."""
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class FlowWithin(FlowHead):
+    location: SourceLocation | None = None
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class FlowPick(FlowFor):
+    """A loop over the positions of `value` random choices."""
+
+    weights: tuple[Any, ...] = ()
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -97,13 +114,13 @@ class FlowEnd:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class FlowBlock:
-    head: FlowWhen | FlowFor | FlowUntil
+    head: FlowHead
     body: Sequence[FlowStatement]
     otherwise: Sequence[FlowStatement] = ()
 
 
 FlowStatement = FlowCall | FlowExpect | FlowWait | FlowLet | FlowBlock
-FlowStep = FlowCall | FlowExpect | FlowWait | FlowLet | FlowWhen | FlowFor | FlowUntil | FlowEnd
+FlowStep = FlowCall | FlowExpect | FlowWait | FlowLet | FlowHead | FlowEnd
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -191,7 +208,7 @@ def _steps_of_block(block: FlowBlock, start: int, outer: set[str]) -> list[FlowS
     exit = start + len(body) + 2
     if otherwise := _flattened(block.otherwise, exit, in_else):
         otherwise.append(FlowEnd(start, exit + len(otherwise) + 1, frozenset(in_else - outer)))
-    after_body = exit + len(otherwise) if isinstance(head, FlowWhen) else start
+    after_body = exit + len(otherwise) if isinstance(head, FlowWhen | FlowWithin) else start
     end = FlowEnd(start, after_body, frozenset(in_body - outer))
     return [replace(head, exit=exit), *body, end, *otherwise]
 
@@ -201,11 +218,12 @@ def flow_call(
     *arguments: Any,
     name: str | None = None,
     until: Any = None,
-    every: float = POLL_INTERVAL,
-    within: float = 0.0,
+    every: Any = POLL_INTERVAL,
+    within: Any = 0.0,
     fields: Sequence[str] = (),
     accepts: AcceptedErrors = "none",
     is_checked: bool = False,
+    xfail: str = "",
 ) -> FlowCall:
     """Describe a step that calls an operation of the flow's client, once or `until` a condition."""
     return FlowCall(
@@ -218,7 +236,7 @@ def flow_call(
         fields=tuple(fields),
         accepts=accepts,
         is_checked=is_checked,
-        location=caller_location(),
+        location=marked(caller_location(), xfail),
     )
 
 
@@ -227,7 +245,7 @@ def flow_expect(condition: Any, *, xfail: str = "") -> FlowExpect:
     return FlowExpect(condition, marked(caller_location(), xfail))
 
 
-def flow_wait(seconds: float) -> FlowWait:
+def flow_wait(seconds: Any) -> FlowWait:
     """Describe a pause between two steps of a flow."""
     return FlowWait(seconds)
 
@@ -254,6 +272,24 @@ def flow_repeat(times: Any, body: Sequence[FlowStatement]) -> FlowBlock:
     return FlowBlock(FlowFor(times), body)
 
 
-def flow_repeat_until(condition: Any, body: Sequence[FlowStatement], *, within: float) -> FlowBlock:
+def flow_repeat_until(condition: Any, body: Sequence[FlowStatement], *, within: Any) -> FlowBlock:
     """Describe steps of a flow that are repeated while a condition is false."""
     return FlowBlock(FlowUntil(condition, within=within, location=caller_location()), body)
+
+
+def flow_during(seconds: Any, body: Sequence[FlowStatement]) -> FlowBlock:
+    """Describe steps of a flow that are repeated every 100 ms for some seconds."""
+    return FlowBlock(FlowDuring(seconds), body)
+
+
+def flow_within(seconds: Any, body: Sequence[FlowStatement]) -> FlowBlock:
+    """Describe steps of a flow that must have ended after some seconds."""
+    return FlowBlock(FlowWithin(seconds, location=caller_location()), body)
+
+
+def flow_pick(count: Any, weights: Sequence[Any], *bodies: Sequence[FlowStatement]) -> FlowBlock:
+    """Describe steps of a flow of which `count` bodies run, selected randomly by weight."""
+    # A choice inside this one has fewer steps, and so another name.
+    name = f"choice {sum(len(flow(*body).steps) for body in bodies)}"
+    branches = [flow_when(Var(name) == position, body) for position, body in enumerate(bodies)]
+    return FlowBlock(FlowPick(count, name=name, weights=tuple(weights)), branches)

@@ -337,6 +337,9 @@ class Scenario(Protocol):
     def repeat_until(self, condition: Any, within: Any) -> AsyncIterator[int]:
         """Count until a condition holds. Raises StepFailed if it is false after `within`."""
 
+    def within(self, seconds: Any) -> AbstractAsyncContextManager[None]:
+        """Interrupt the statements of the block, and raise StepFailed, after some seconds."""
+
     async def pick(self, count: Any, *weights: Any) -> Sequence[int]:
         """Return the positions of some choices, which are selected randomly by weight."""
 

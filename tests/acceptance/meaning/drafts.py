@@ -33,6 +33,7 @@ STATEMENTS = {
     "measures": ("measured_runs",),
     "idle": ("lonely_together",),
     "loops": ("loop", "loop", "when", "pick"),
+    "deadlines": ("deadline", "polled_call"),
     "together": ("together", "together", "concurrent_rounds"),
     "timelines": ("timeline", "timeline", "awaited_change", "periodic", "parallel_timeline"),
     "invariants": ("invariant",),
@@ -507,6 +508,15 @@ class Draft:
 
     def pick(self, place):
         return [braces("pick one", braces("weight 1", *self.block(place.inner())))]
+
+    def deadline(self, place):
+        start, body = self.time, self.block(place.inner())
+        self.time += TICK
+        return [braces(f"within {self.next_slot(start)}", *body)]
+
+    def polled_call(self, place):
+        call = f"call api.total() on {self.node(place)}"
+        return [f"{call} until value >= {self.number(place)} within {self.ticks(1)}"]
 
     def repeat_until(self, place):
         name, count, start = self.name(), self.random.randint(1, 2), self.time

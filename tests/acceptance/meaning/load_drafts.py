@@ -198,6 +198,9 @@ class LoadDraft(Draft):
         within = self.ticks(self.choice((4, 4, 6)))
         field = self.choice(("json.done", "value.done"))
         poll = f"call state(v) until {field} == true every {self.ticks(2)} within {within}"
+        if self.chance(25):
+            check = f"eventually within {within} call state(v) has {field} == true"
+            return ["call submit(v)", check]
         if self.chance(50):
             return ["call submit(v)", poll]
         return [
@@ -220,11 +223,12 @@ class LoadDraft(Draft):
 
     def saved_item(self) -> list[str]:
         self.defects += ["keeps"] * 2
-        head = self.choice(("repeat 2 times", "for round in 1..2", "when saved == 0"))
+        head = self.choice(("repeat 2 times", "for round in 1..2", "when saved == 0", "within 5s"))
         steps = ["let saved = 0", braces(head, "call save(v)", "set saved = saved + 1")]
         ends = (
             ["let found = call find(v)", "expect «[found == v, saved > 1]»"],
             ["call erase(v)", "expect call find(v) has «code»"],
+            ["call erase(v)", f"stays for {self.ticks(1)} call find(v) has code == 404"],
             ["call erase(v)", "let found = call find(v)", "expect «found.code»"],
         )
         return [*steps, *self.choice(ends)]

@@ -15,7 +15,7 @@ from .reference.reports import names_in
 
 _IN_ORDER = (
     n.Scenario | n.FaultDeclaration | n.At | n.For | n.When | n.Weighted
-    | n.RepeatTimes | n.RepeatUntil | n.RepeatEvery | n.TitledPart
+    | n.RepeatTimes | n.RepeatUntil | n.RepeatEvery | n.TitledPart | n.Within
 )  # fmt: skip
 
 

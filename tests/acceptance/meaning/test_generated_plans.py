@@ -26,7 +26,7 @@ STATEMENTS = (n.Let, n.Assign, n.For, n.When, n.RepeatUntil, n.FaultCall, n.Even
 NESTINGS = {(block, statement) for block in BLOCKS for statement in STATEMENTS}
 NESTINGS |= {(n.FaultDeclaration, each) for each in (n.Run, n.Over, n.Always)}
 NESTINGS |= {(n.TitledPart, each) for each in (n.ExpectMeasure, n.ExpectHistory, n.Fault, n.Window)}
-NESTINGS |= {(n.Client, each) for each in (n.FlowExpectCall, n.FlowRepeatUntil, n.FlowWhen)}
+NESTINGS |= {(n.Client, each) for each in (n.CallOutcome, n.RepeatUntil, n.When)}
 
 
 def nestings_in(case: Case) -> set[tuple[type, type]]:

@@ -87,9 +87,7 @@ class _Traversal:
                 yield from rules.unlike_kinds(limit.span, Kind.NUMBER, kind_of(limit))
             case m.FaultUse():
                 yield from self._checks.of_use(part, tuple(map(kind_of, part.arguments)))
-            case (
-                m.ExpectCondition() | m.When() | m.FlowExpect() | m.FlowWhen() | m.FlowRepeatUntil()
-            ):
+            case m.ExpectCondition() | m.When():
                 yield from self._claim(part.condition, names)
             case m.Eventually() | m.WaitUntil() | m.Always() | m.Never() | m.Stays():
                 yield from self._claim(part.condition, names, isinstance(part, m.Never))
@@ -125,19 +123,17 @@ class _Traversal:
                         added[name] = common_kind(kinds.of(cell, names) for cell in cells)
             case m.For(name=name, values=values, generated=generated), "body":
                 added = {name: Kind.UNKNOWN if generated else kinds.of_items(values, names)}
-            case m.FlowFor(name=name, values=values), "body":
-                added = {name: kinds.of_items(values, names)}
             case m.CallOutcome(call=call, has=has), "has":
-                fields = {**RESPONSE_FIELDS, "value": kinds.of_result(call)}
+                fields = {**RESPONSE_FIELDS, "value": self._of_result(call)}
                 added = {word: fields.get(word, Kind.UNKNOWN) for word in _words(has)}
+                if part.result_name is not None:
+                    added[part.result_name] = fields["value"] if part.is_poll else Kind.RESPONSE
             case m.ExpectAppears() | m.ExpectAgrees(), _:
                 added = dict.fromkeys(_words(part), Kind.UNKNOWN)
             case m.Operation(parameters=parameters, action=action), _:
                 is_flow_result = isinstance(action, m.Flow) and field != "action"
                 added = {} if is_flow_result else dict(RESPONSE_FIELDS)
                 added |= dict.fromkeys(parameters, Kind.UNKNOWN)
-            case m.FlowCall(name=str(name)) as step, "until":
-                added = {name: self._of_step(step)}
             case m.Ready() | m.Status() | m.Client(), _:
                 added = {} if field == "operations" else dict(RESPONSE_FIELDS)
             case m.Role(), _:
@@ -150,20 +146,16 @@ class _Traversal:
             case m.Bind(name=name) if part.is_mutable or part.is_update:
                 names[name] = Kind.UNKNOWN
             case m.Bind(name=name, value=value, call=call):
-                names[name] = self._kinds.of(value, names) if value else self._kinds.of_result(call)
-            case m.FlowCall(name=str(name)):
-                names[name] = self._of_step(part)
-            case m.FlowLet(name=name):
-                names[name] = Kind.UNKNOWN
+                names[name] = self._kinds.of(value, names) if value else self._of_result(call)
             case m.Together(body=body):
                 for each in body:
                     self._define(each, names)
 
-    def _of_step(self, step: m.FlowCall) -> Kind:
-        if step.is_checked:
-            return Kind.RESPONSE
+    def _of_result(self, call: m.Call | None) -> Kind:
+        if not isinstance(call, m.FlowCall):
+            return self._kinds.of_result(call)
         assert isinstance(self._root, m.Client)
-        return self._kinds.of_operation(self._root.operation(step.operation))
+        return self._kinds.of_operation(self._root.operation(call.operation))
 
 
 def _words(part: object) -> set[str]:

@@ -99,7 +99,7 @@ class DownNodeChecker:
             case m.RepeatUntil():
                 self._check_reads(statement.condition, names)
                 self._block(statement.body, names)
-            case m.RepeatTimes() | m.RepeatEvery():
+            case m.RepeatTimes() | m.RepeatEvery() | m.Within():
                 self._block(statement.body, names)
             case m.Together():
                 with self._uncertain():

@@ -18,7 +18,7 @@ from planc.model.timeline import Constants, Timed, flattened, timed_statements
 from planc.source.file import SourceFile
 
 _Line = Timed[Constants]
-_SEQUENCES = (m.For, m.RepeatTimes, m.RepeatUntil, m.When, m.Pick, m.Together, m.FaultUse)
+_SEQUENCES = (m.For, m.RepeatTimes, m.RepeatUntil, m.When, m.Pick, m.Together, m.FaultUse, m.Within)
 
 
 def check_early_lines(

@@ -11,7 +11,7 @@ from planc.diagnostics import Severity
 from planc.source.span import Span
 
 _Watcher = m.Always | m.Never | m.Abort
-_Block = m.For | m.When | m.RepeatTimes | m.RepeatUntil | m.Together | m.Pick
+_Block = m.For | m.When | m.RepeatTimes | m.RepeatUntil | m.Together | m.Pick | m.Within
 _TAKES_TIME = (
     m.ClientCall, m.HttpCall, m.ExecCall, m.PythonCall, m.FaultInjection, m.Heal, m.Run, m.Over,
     m.Wait, m.WaitUntil, m.Eventually, m.Stays, m.Explore, m.Play,
@@ -30,7 +30,15 @@ def check_blocks(problems: DiagnosticSink, root: m.Scenario | m.Declaration) -> 
                     "write each concurrent step on its own line; the lines of `steps` run in order"
                 )
                 _warn(problems, part.span, message, help)
-            case m.For() | m.RepeatTimes() | m.RepeatEvery() | m.Together() | m.At() | m.When():
+            case (
+                m.For()
+                | m.RepeatTimes()
+                | m.RepeatEvery()
+                | m.Together()
+                | m.At()
+                | m.When()
+                | m.Within()
+            ):
                 if not any(_bodies(part)):
                     _warn(problems, part.span, "the block is empty", "add its steps, or remove it")
 

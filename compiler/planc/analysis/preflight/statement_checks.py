@@ -112,6 +112,9 @@ class StatementChecker:
                 return max(1, count)
             case m.AfterScenario(body=body):
                 return self._block(body, names)
+            case m.Within():
+                check_amount(evaluator, limits.TIME_BOUND, statement.within, names)
+                return 1 + self._block(statement.body, names)
             case m.RepeatUntil():
                 check_amount(evaluator, limits.TIME_BOUND, statement.within, names)
                 self._check_call(statement.condition, names)

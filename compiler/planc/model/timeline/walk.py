@@ -163,6 +163,8 @@ class _Walk(Generic[V]):
                 self._add(timed, statement.body, timed.offset)
             case m.Together():
                 return self._add(timed, statement.body, timed.offset)
+            case m.Within():
+                return self._within(timed, statement)
             case m.When():
                 bodies = (statement.body, statement.otherwise)
                 return one_of([self._add(timed, each, timed.offset) for each in bodies])
@@ -187,6 +189,7 @@ class _Walk(Generic[V]):
             case (
                 m.Eventually(within=within)
                 | m.WaitUntil(within=within)
+                | m.Bind(poll=m.WaitUntil(within=within))
                 | m.Expect(
                     expectation=m.ExpectAppears(within=within) | m.ExpectAgrees(within=within)
                 )
@@ -232,6 +235,12 @@ class _Walk(Generic[V]):
             timed.ending = Ending.BY_DEADLINE
             return replace(stated, earliest=0.0)
         return stated
+
+    def _within(self, timed: Timed[V], block: m.Within) -> Time:
+        """A deadline takes no time of its own, but no line follows a block that has missed it."""
+        timed.duration = self._amount(block.within, timed.values, self._guesses.unknown_wait)
+        length, limit = self._add(timed, block.body, timed.offset), timed.duration.latest
+        return Time(*(min(e, limit) for e in (length.earliest, length.latest, length.estimate)))
 
     def _pick(self, timed: Timed[V], pick: m.Pick) -> Time:
         lengths = [self._add(timed, each.body, timed.offset) for each in pick.choices]

@@ -167,8 +167,10 @@ class SyntaxPrinter:
                 return self._fault(node)
             case n.Operation(action=n.HttpCall() | n.GrpcCall() as request):
                 return self._operation(node, request)
-            case n.CallStatement(call=call):
-                return text(call)
+            case n.CallStatement(call=call, poll=poll):
+                return text(call) + self._clauses({"until": poll})
+            case n.Poll(until=condition, every=every, within=within):
+                return text(condition) + self._clauses({"every": every, "within": within})
             case n.Together(body=body):
                 return "\n".join(("together {", *map(text, body), "}"))
             case n.AfterScenario(body=body):
@@ -178,8 +180,8 @@ class SyntaxPrinter:
                 return "\n".join((head, *map(text, entries), "}"))
             case n.Wait(duration=duration):
                 return f"wait {text(duration)}"
-            case n.Let(name=variable, value=assigned):
-                return f"let {text(variable)} = {text(assigned)}"
+            case n.Let(name=variable, value=assigned, poll=poll):
+                return f"let {text(variable)} = {text(assigned)}{self._clauses({'until': poll})}"
             case n.WaitUntil(condition=condition, within=within):
                 return f"wait until {text(condition)} within {text(within)}"
             case n.Eventually(within=within, condition=condition):

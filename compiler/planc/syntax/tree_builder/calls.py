@@ -11,28 +11,19 @@ from planc.syntax.request_path_fixes import fix_path
 from planc.syntax.traversal import with_fields
 from planc.syntax.tree_builder.base import Children, Option
 from planc.syntax.tree_builder.expressions import Expressions
-from planc.syntax.tree_builder.plain_rules import constant, node, node_with_items, sequence
+from planc.syntax.tree_builder.plain_rules import node, node_with_items
+
+_NO_CLIENT = "PLC0142"
 
 _Request = TypeVar("_Request", bound=n.Node)
 
 
 class Calls(Expressions):
-    call_statement = node(n.CallStatement)
     ends_ok = node(n.CallOutcome)
     dialogue = node_with_items(n.Dialogue)
     dialogue_wait = node(n.DialogueWait)
     outcome_rule = node(n.OutcomeRule)
     python_request = node(n.PythonCall)
-    flow = node_with_items(n.Flow)
-    flow_expect = node(n.FlowExpect)
-    flow_ends_badly = constant(("fails", None))
-    flow_ends_late = constant(("late", None))
-    flow_wait = node(n.FlowWait)
-    flow_when = node(n.FlowWhen)
-    flow_for = node(n.FlowFor)
-    flow_repeat = node(n.FlowRepeat)
-    flow_repeat_until = node(n.FlowRepeatUntil)
-    flow_block = sequence
 
     def client_call(self, span: Span, children: Children) -> n.ClientCall:
         path, arguments, *options = children
@@ -66,7 +57,7 @@ class Calls(Expressions):
         client, _, operation = path.id.rpartition(".")
         if not client:
             self.report(
-                "PLC0142",
+                _NO_CLIENT,
                 path.span,
                 f"`{before}{operation}` does not name a client",
                 label="the client name is missing",
@@ -149,34 +140,22 @@ class Calls(Expressions):
     def option_resume(self, span: Span, children: Children) -> Option:
         return Option("resume", span, n.Resume(span, *children))
 
-    def flow_definition(self, span: Span, children: Children) -> tuple[n.Name, bool]:
-        return children[0], False
+    def flow(self, span: Span, children: Children) -> n.Flow:
+        # Its calls need not name their client, which was not known when they were built.
+        self.found[:] = (e for e in self.found if e.code != _NO_CLIENT or e.span.start < span.start)
+        return n.Flow(span, children[0])
 
-    def flow_update(self, span: Span, children: Children) -> tuple[n.Name, bool]:
-        return children[0], True
+    def polled_call(self, span: Span, children: Children) -> tuple[n.AnyCall, n.Poll]:
+        call, until, every, within = children
+        return call, n.Poll(self.span(until.span.start, span.end), until, every, within)
 
-    def flow_let(self, span: Span, children: Children) -> n.FlowLet:
-        (name, is_update), value = children
-        return n.FlowLet(span, name, value, is_update)
-
-    def flow_call(self, span: Span, children: Children) -> n.FlowCall:
-        variable, client, operation, arguments, *poll = children
-        name, is_update = variable or (None, False)
-        call = n.FlowCall(span, name, operation, arguments or (), *poll)
-        return with_fields(call, is_update=is_update, client=client)
-
-    def flow_setup_call(self, span: Span, children: Children) -> n.FlowCall:
-        return with_fields(self.flow_call(span, children), is_setup=True)
-
-    def flow_ends_with(self, span: Span, children: Children) -> tuple[str, n.Expr]:
-        return "has", children[0]
-
-    def flow_expect_call(self, span: Span, children: Children) -> n.FlowExpectCall:
-        *call, ending, mark = children
-        form, has = ending or ("ok", None)
-        return n.FlowExpectCall(span, self.flow_call(span, [None, *call]), form, has, mark)
-
-    flow_implied_expect = flow_expect_call
+    def setup_call(self, span: Span, children: Children) -> n.AnyCall:
+        call: n.AnyCall = children[0]
+        if isinstance(call, n.ClientCall):
+            return with_fields(call, span=span, is_setup=True)
+        message = "only an operation of a client can be called `as setup`"
+        self.report("PLC0960", span, message, help="remove `as setup`")
+        return call
 
     def subscribers(self, span: Span, children: Children) -> n.Subscribers:
         count, path, on, reconnect = children

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Any, Literal
 
 from planc.source.span import Span
 from planc.syntax import nodes as n
@@ -15,8 +15,6 @@ from planc_vocabulary.overlaps import ADVISORY
 
 class Statements(Expectations):
     block = sequence
-    let = node(n.Let)
-    assign = node(n.Assign)
     known_bug = node(n.KnownBug)
     over = node(n.Over)
     repeat_times = node(n.RepeatTimes)
@@ -26,6 +24,7 @@ class Statements(Expectations):
     wait = node(n.Wait)
     mark = node(n.Mark)
     together = node(n.Together)
+    within = node(n.Within)
     titled_part = node(n.TitledPart)
     after_scenario = node(n.AfterScenario)
     abort = node(n.Abort)
@@ -35,6 +34,15 @@ class Statements(Expectations):
 
     def broken(self, span: Span, children: Children) -> n.Broken:
         return n.Broken(span)
+
+    def let(self, span: Span, children: Children) -> n.Let:
+        return n.Let(span, children[0], *_with_poll(children[1]))
+
+    def assign(self, span: Span, children: Children) -> n.Assign:
+        return n.Assign(span, children[0], *_with_poll(children[1]))
+
+    def call_statement(self, span: Span, children: Children) -> n.CallStatement:
+        return n.CallStatement(span, *_with_poll(children[0]))
 
     def run(self, span: Span, children: Children) -> n.Run:
         *workloads, duration, rate, mark, body = children
@@ -152,6 +160,10 @@ class Statements(Expectations):
 
     def heal(self, span: Span, children: Children) -> n.Heal:
         return n.Heal(span, children[0] if children else None)
+
+
+def _with_poll(value: Any) -> tuple[Any, n.Poll | None]:
+    return value if type(value) is tuple else (value, None)
 
 
 def _wait_condition(value: n.Expr | n.CallOutcome | n.PythonCall) -> n.Expr | n.CallOutcome:

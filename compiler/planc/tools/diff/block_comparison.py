@@ -15,6 +15,7 @@ from planc.tools.diff import (
     stricter_edit_caveats,
     strictness,
 )
+from planc.tools.diff.block_deadlines import without_own_deadlines
 from planc.tools.diff.change import (
     DIFFERENT,
     NEUTRAL,
@@ -34,7 +35,7 @@ from planc_vocabulary.measures import MEASURES
 
 _CHECKS = (
     *(m.Always, m.Never, m.Eventually, m.Stays, m.Expect, m.WaitUntil, m.RepeatUntil),
-    *(m.Explore, m.ExploreTogether, m.Play),
+    *(m.Explore, m.ExploreTogether, m.Play, m.Within),
 )
 
 
@@ -48,6 +49,8 @@ def compare_blocks(
     is_together: bool = False,
 ) -> None:
     """Compare two blocks."""
+    if not is_concurrent:
+        old, new = without_own_deadlines(differ, old, new, scope)
     names = match_locals(differ, old, new, scope)
     one = NamedBlock(differ.old_canon, old, scope.old, names[0], is_together=is_together)
     other = NamedBlock(differ.new_canon, new, scope.new, names[1], is_together=is_together)

@@ -44,7 +44,7 @@ _IGNORED = {
     "accepts",
     "is_checked",
 }
-_OMITTED_IF_EMPTY = {"defaults", "own_mocks"}
+_OMITTED_IF_EMPTY = {"poll", "is_poll", "interval", "defaults", "own_mocks"}
 """A plan that does not use these keeps the digests that its `allow change-...` lines name."""
 _UNORDERED = {
     "env",
@@ -302,14 +302,14 @@ class Canonicalizer:
 
     def flow(self, part: m.Flow, env: Env) -> Form:
         """Convert a flow, with numbers in place of the names that it defines."""
-        steps = (
-            each for each in m.walk(part) if isinstance(each, m.FlowCall | m.FlowLet | m.FlowFor)
-        )
-        names = dict.fromkeys(each.name for each in steps if each.name)
+        names = dict.fromkeys(each.name for each in m.walk(part) if isinstance(each, m.Bind))
         return self.plain(part, {name: ("in flow", i) for i, name in enumerate(names)})
 
-    def flow_step(self, part: m.FlowCall | m.FlowLet | m.FlowFor, env: Env) -> Form:
-        return (*self.plain(part, env, "name"), part.name and env.get(part.name, part.name))
+    def outcome(self, part: m.CallOutcome, env: Env) -> Form:
+        if part.result_name is None or not part.is_poll:
+            return self.plain(part, env, "result_name")
+        form = self.plain(part, {**env, part.result_name: ("result",)}, "result_name", "call")
+        return (*form, self.of(part.call, env))
 
     def mark(self, part: m.Mark, env: Env) -> Form:
         match self.of(part.name, env):
@@ -415,9 +415,7 @@ _CONVERTERS: dict[type[Part], Callable[[Canonicalizer, Any, Env], Form]] = {
     m.Together: Canonicalizer.together,
     m.FaultInjection: Canonicalizer.fault_statement,
     m.Flow: Canonicalizer.flow,
-    m.FlowCall: Canonicalizer.flow_step,
-    m.FlowLet: Canonicalizer.flow_step,
-    m.FlowFor: Canonicalizer.flow_step,
+    m.CallOutcome: Canonicalizer.outcome,
     m.Mark: Canonicalizer.mark,
     m.Window: Canonicalizer.window,
     m.Trigger: Canonicalizer.trigger,

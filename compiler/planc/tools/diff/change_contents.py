@@ -28,7 +28,7 @@ class Contents:
     def of(self, pending: PendingChange, owner: m.Item) -> str:
         """`owner` is the current scenario or declaration in which the change is."""
         (old, new), change = pending.parts, pending.change
-        if change.kind == "order" or (old is None and isinstance(new, m.Statement | m.FlowStep)):
+        if change.kind == "order" or (old is None and isinstance(new, m.Statement)):
             # What such a line does depends on its place among all the others.
             new = getattr(owner, "body", owner)
         elif isinstance(new, m.Scenario | m.Declaration) and _is_shown_in_full(change):

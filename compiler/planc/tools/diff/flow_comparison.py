@@ -2,17 +2,84 @@
 
 from __future__ import annotations
 
+from itertools import zip_longest
+from typing import NamedTuple
+
 from planc import model as m
-from planc.tools.diff import statement_pairing, stricter_edit_caveats
+from planc.tools.diff import statement_pairing, stricter_edit_caveats, strictness
+from planc.tools.diff.block_comparison import removal_effect
+from planc.tools.diff.block_deadlines import without_own_deadlines
 from planc.tools.diff.boundary_values import UNKNOWN, constant_of
 from planc.tools.diff.canonical_form import Form, contains, flat
-from planc.tools.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict, by_size
+from planc.tools.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict
 from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.condition_comparison import compare_conditions, subjects
 from planc.tools.diff.known_bug_comparison import compare_known_bugs
+from planc.tools.diff.local_names import Body
 
 _STATUS = {("name", "code"), ("name", "status")}
 _FEWER_CHECKED = stricter_edit_caveats.always("a flow that stops early skips its later `expect`")
+
+
+class _Step(NamedTuple):
+    """The parts of a statement that are ranked separately."""
+
+    call: m.FlowCall | None = None
+    check: m.Expression | m.Expectation | None = None
+    until: m.Expression | None = None
+    within: m.Expression | None = None
+    duration: m.Expression | None = None
+    """For how long the check must hold."""
+    rest: object = None
+    """What can only be the same or different."""
+    bodies: tuple[Body, ...] = ()
+
+
+def _parts(step: m.Statement) -> _Step:
+    match step:
+        case m.Bind(poll=m.WaitUntil() as wait):
+            polled = _parts(wait)
+            return polled._replace(rest=(step.name, polled.rest))
+        case m.Bind(call=m.FlowCall() as call):
+            return _Step(call, rest=(step.name, None))
+        case m.Invoke(call=m.FlowCall() as call):
+            return _Step(call)
+        case m.WaitUntil(condition=m.CallOutcome(call=m.FlowCall() as call) as poll):
+            return _Step(call, until=poll.has, within=step.within, rest=poll.interval)
+        case m.Expect(expectation=m.ExpectCondition(condition=condition)):
+            return _checking(condition)
+        case m.Expect():
+            return _Step(check=step.expectation)
+        case m.Eventually():
+            return _checking(step.condition)._replace(within=step.within)
+        case m.Stays():
+            return _checking(step.condition)._replace(duration=step.duration)
+        case m.When():
+            return _Step(rest=step.condition, bodies=(step.body, step.otherwise))
+        case m.For():
+            return _Step(rest=(step.name, step.values), bodies=(step.body,))
+        case m.RepeatTimes():
+            return _Step(rest=step.times, bodies=(step.body,))
+        case m.RepeatUntil():
+            return _Step(within=step.within, rest=step.condition, bodies=(step.body,))
+        case m.Within():
+            return _Step(within=step.within, bodies=(step.body,))
+        case m.Pick():
+            weights = tuple(each.weight for each in step.choices)
+            return _Step(rest=(step.count, weights), bodies=tuple(e.body for e in step.choices))
+    return _Step(rest=_with_name(step))
+
+
+def _checking(condition: m.Condition) -> _Step:
+    if not isinstance(condition, m.CallOutcome):
+        return _Step(check=condition)
+    assert isinstance(condition.call, m.FlowCall)
+    return _Step(condition.call, condition.has)
+
+
+def _with_name(step: m.Statement) -> tuple[m.Statement, str]:
+    """The canonical form of a `let` lacks its name."""
+    return step, step.name if isinstance(step, m.Bind) else ""
 
 
 def compare_flows(differ: Differ, old: m.Flow, new: m.Flow, name: str) -> None:
@@ -22,13 +89,10 @@ def compare_flows(differ: Differ, old: m.Flow, new: m.Flow, name: str) -> None:
 
 
 def _compare_bodies(
-    differ: Differ,
-    old: tuple[m.FlowStep, ...],
-    new: tuple[m.FlowStep, ...],
-    name: str,
-    owners: tuple[m.Item, m.Item],
+    differ: Differ, old: Body, new: Body, name: str, owners: tuple[m.Item, m.Item]
 ) -> None:
-    before, after = differ.forms(old, new, Scope())
+    old, new = without_own_deadlines(differ, old, new, Scope())
+    before, after = differ.forms(tuple(map(_with_name, old)), tuple(map(_with_name, new)), Scope())
     kinds = [_kind(each) for each in old], [_kind(each) for each in new]
     pairs = statement_pairing.pair(before, after, kinds, least=0.0)
     for i, j in pairs.changed:
@@ -37,7 +101,7 @@ def _compare_bodies(
         differ.add(_without(old[i]), "client", f"a step of {name}", old[i], None,
                    caveat=_FEWER_CHECKED)  # fmt: skip
     for step in (new[j] for j in pairs.added):
-        caveat = None if isinstance(step, m.FlowExpect) else _FEWER_CHECKED
+        caveat = None if isinstance(step, m.Expect) and not _parts(step).call else _FEWER_CHECKED
         differ.add(
             _without(step).mirrored, "client", f"a step of {name}", None, step, caveat=caveat
         )
@@ -45,71 +109,57 @@ def _compare_bodies(
         differ.add(DIFFERENT, "order", f"the order of the steps of {name}", *owners)
 
 
-def _kind(step: m.FlowStep) -> object:
-    return step.operation if isinstance(step, m.FlowCall) else type(step)
+def _kind(step: m.Statement) -> object:
+    call = _parts(step).call
+    return call.operation if call and not isinstance(step, m.RepeatUntil) else type(step)
 
 
-def _without(step: m.FlowStep) -> Verdict:
+def _without(step: m.Statement) -> Verdict:
     """Return the verdict on removing a step."""
-    if isinstance(step, m.FlowWait):
-        return STRONGER
-    return WEAKER if any(map(_is_check, m.walk(step))) else DIFFERENT
+    return STRONGER if isinstance(step, m.Wait) else removal_effect(step)[1]
 
 
-def _is_check(part: m.Part) -> bool:
-    is_poll = isinstance(part, m.FlowCall) and part.until is not None
-    return is_poll or isinstance(part, m.FlowExpect | m.FlowRepeatUntil)
+def _compare_steps(differ: Differ, old: m.Statement, new: m.Statement, name: str) -> None:
+    def add(verdict: Verdict | None, kind: str, what: str) -> None:
+        differ.add(verdict, kind, f"{what} of {name}", old, new, caveat=_FEWER_CHECKED)
+
+    if isinstance(old, m.Wait) and isinstance(new, m.Wait):
+        add(_compare_times(differ, old.duration, new.duration, WEAKER), "client", "a pause")
+        return
+    one, other = _parts(old), _parts(new)
+    before, after = differ.forms(one.check, other.check, Scope())
+    if before and after:
+        differ.add(_compare_checks(before, after), "condition", f"an `expect` of {name}", old, new)
+    elif before or after:
+        add(WEAKER if before else STRONGER, "condition", "an `expect`")
+    if isinstance(old, m.Markable) and isinstance(new, m.Markable):
+        compare_known_bugs(differ, old, new)
+    until = differ.forms(one.until, other.until, Scope())
+    add(_compare_untils(*until), "condition", "an `until`")
+    if (one.within and other.within) or (before and after):
+        add(_compare_times(differ, one.within, other.within, WEAKER), "window", "a deadline")
+    add(_compare_times(differ, one.duration, other.duration, STRONGER), "window", "a duration")
+    fixed = ((each.call and each.call.arguments, each.rest) for each in (one, other))
+    if not differ.same(next(fixed), next(fixed), Scope()):
+        what = "a block" if one.bodies else "a step"
+        differ.add(DIFFERENT, "client", f"{what} of {name}", old, new)
+    for bodies in zip_longest(one.bodies, other.bodies, fillvalue=()):
+        _compare_bodies(differ, *bodies, name, (old, new))
 
 
-def _compare_steps(differ: Differ, old: m.FlowStep, new: m.FlowStep, name: str) -> None:
-    match old, new:
-        case m.FlowExpect(), m.FlowExpect():
-            verdict = _compare_checks(*differ.forms(old.condition, new.condition, Scope()))
-            differ.add(verdict, "condition", f"an `expect` of {name}", old, new)
-            compare_known_bugs(differ, old, new)
-        case m.FlowWait(), m.FlowWait():
-            verdict = by_size(old.seconds, new.seconds, WEAKER)
-            differ.add(verdict, "client", f"a pause of {name}", old, new, caveat=_FEWER_CHECKED)
-        case m.FlowCall(), m.FlowCall():
-            _compare_calls(differ, old, new, name)
-        case _ if isinstance(old, m.FlowBlock) and isinstance(new, m.FlowBlock):
-            _compare_blocks(differ, old, new, name)
-        case _:
-            differ.add(DIFFERENT, "client", f"a step of {name}", old, new)
+def _compare_times(
+    differ: Differ, old: m.Expression | None, new: m.Expression | None, longer: Verdict
+) -> Verdict | None:
+    """Compare two durations. A line that states none takes no time."""
+    if old and new:
+        return strictness.compare_amounts(*differ.forms(old, new, Scope()), longer)
+    return longer if new else longer.mirrored if old else None
 
 
-def _compare_blocks(differ: Differ, old: m.FlowBlock, new: m.FlowBlock, name: str) -> None:
-    if not differ.same(_head(old), _head(new), Scope()):
-        differ.add(DIFFERENT, "client", f"a block of {name}", old, new)
-    _compare_bodies(differ, old.body, new.body, name, (old, new))
-    match old, new:
-        case m.FlowWhen(), m.FlowWhen():
-            _compare_bodies(differ, old.otherwise, new.otherwise, name, (old, new))
-        case m.FlowRepeatUntil(), m.FlowRepeatUntil():
-            longer = by_size(old.within, new.within, WEAKER)
-            differ.add(longer, "window", f"a deadline of {name}", old, new, caveat=_FEWER_CHECKED)
-
-
-def _head(block: m.FlowBlock) -> object:
-    """Return what decides how often a block runs."""
-    if isinstance(block, m.FlowFor):
-        return block.name, block.values
-    return block.times if isinstance(block, m.FlowRepeat) else block.condition
-
-
-def _compare_calls(differ: Differ, old: m.FlowCall, new: m.FlowCall, name: str) -> None:
-    before, after = differ.forms(old.until, new.until, Scope())
-    if before is None or after is None:
-        verdict = None if before == after else _without_until(before or after)
-        verdict = verdict and (verdict if after is None else verdict.mirrored)
-    else:
-        verdict = _compare_checks(before, after)
-        longer = by_size(old.within or 0.0, new.within or 0.0, WEAKER)
-        differ.add(longer, "window", f"a deadline of {name}", old, new, caveat=_FEWER_CHECKED)
-    differ.add(verdict, "condition", f"an `until` of {name}", old, new, caveat=_FEWER_CHECKED)
-    every = old.every == new.every or before is None or after is None
-    if not every or not differ.same((old.arguments, old.name), (new.arguments, new.name), Scope()):
-        differ.add(DIFFERENT, "client", f"a step of {name}", old, new)
+def _compare_untils(old: Form, new: Form) -> Verdict | None:
+    if old and new:
+        return _compare_checks(old, new)
+    return _without_until(old) if old else _without_until(new).mirrored if new else None
 
 
 def _without_until(condition: Form) -> Verdict:

@@ -108,7 +108,7 @@ def _in_order(side: Revision, body: Iterable[m.Statement]) -> Iterator[m.Stateme
                 yield from _in_order(side, statement.body * 2)
             case m.When():
                 yield from _in_order(side, (*statement.body, *statement.otherwise))
-            case m.Together():
+            case m.Together() | m.Within():
                 yield from _in_order(side, statement.body)
             case m.Pick():
                 for choice in statement.choices:

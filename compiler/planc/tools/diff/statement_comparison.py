@@ -217,6 +217,12 @@ def compare_steps(
 ) -> None:
     if old.call is None or new.call is None:
         return
+    before, after = (each.poll if isinstance(each, m.Bind) else None for each in (old, new))
+    if before and after:
+        compare_deadlines(differ, before, after, scope)
+        return
+    if before or after:
+        differ.add(WEAKER if before else DIFFERENT, "condition", "the `until`", old, new, scope)
     if type(old) is not type(new):
         # A call whose result is assigned to a name may have any outcome.
         verdict = WEAKER if isinstance(new, m.Bind) else STRONGER
@@ -312,15 +318,29 @@ def compare_together(differ: Differ, old: m.Together, new: m.Together, scope: Sc
     compare_blocks(differ, old.body, new.body, scope, is_concurrent=True, is_together=True)
 
 
+def compare_within(differ: Differ, old: m.Within, new: m.Within, scope: Scope) -> None:
+    _compare_deadline(differ, old, new, scope)
+    compare_blocks(differ, old.body, new.body, scope)
+
+
+def _compare_deadline(
+    differ: Differ,
+    old: m.Eventually | m.WaitUntil | m.Within,
+    new: m.Eventually | m.WaitUntil | m.Within,
+    scope: Scope,
+) -> None:
+    verdict = strictness.compare_amounts(*differ.forms(old.within, new.within, scope), WEAKER)
+    differ.add(verdict, "window", "the deadline", old.within, new.within, scope,
+               lines=(old.span, new.span))  # fmt: skip
+
+
 def compare_deadlines(
     differ: Differ,
     old: m.Eventually | m.WaitUntil,
     new: m.Eventually | m.WaitUntil,
     scope: Scope,
 ) -> None:
-    verdict = strictness.compare_amounts(*differ.forms(old.within, new.within, scope), WEAKER)
-    differ.add(verdict, "window", "the deadline", old.within, new.within, scope,
-               lines=(old.span, new.span))  # fmt: skip
+    _compare_deadline(differ, old, new, scope)
     expectation_comparison.compare_condition(differ, old.condition, new.condition, scope)
 
 
@@ -371,6 +391,7 @@ _COMPARATORS: dict[type[m.Statement], Callable[[Differ, Any, Any, Scope], None]]
     m.Invoke: compare_steps,
     m.Bind: compare_steps,
     m.Together: compare_together,
+    m.Within: compare_within,
     m.AfterScenario: compare_clean_ups,
     m.Eventually: compare_deadlines,
     m.WaitUntil: compare_deadlines,

@@ -26,13 +26,13 @@ def with_standard_forms(
     for item in items:
         for node in walk(item):
             match node:
-                case n.Expect() | n.FlowExpectCall():
+                case n.Expect():
                     _add_expect(edits, node)
                 case n.ExpectMeasure(window=n.Window() as window):
                     if not any(node.span.start < e.span.start < node.span.end for e in comments):
                         _move_window(edits, node, window)
-                case n.FlowCall(client=n.Name() as client) if isinstance(item, n.Client):
-                    if client == item.name:
+                case n.ClientCall(client=client) if isinstance(item, n.Client):
+                    if client == item.name and _is_in_flow(node, item):
                         edits.take(client.span.start, node.operation.span.start)
                 case n.Ready(within=n.Quantity() as limit) if limit.span.start == limit.span.end:
                     amount = _token("QUANTITY", f"{limit.value}{limit.unit}")
@@ -71,6 +71,11 @@ class _TokenEdits:
             if index not in self._removed:
                 found.append(token)
         return [*found, *self._inserted.get(len(self.tokens), ())]
+
+
+def _is_in_flow(call: n.ClientCall, client: n.Client) -> bool:
+    flows = (each.span for each in walk(client) if isinstance(each, n.Flow))
+    return any(each.start <= call.span.start < each.end for each in flows)
 
 
 def _token(kind: str, text: str) -> Token:

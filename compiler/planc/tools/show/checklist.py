@@ -34,7 +34,7 @@ from planc_vocabulary.verdict_tags import VERDICT_TAGS, verdict_tags_among
 
 _CHECKS = (
     *(m.Expect, m.Eventually, m.Always, m.Never, m.Stays),
-    *(m.WaitUntil, m.RepeatUntil, m.FlowExpect, m.FlowCall, m.FlowRepeatUntil),
+    *(m.WaitUntil, m.RepeatUntil, m.Within),
 )
 _OF_DATA = {Feature.HISTORY, Feature.DURABILITY, Feature.APPEARS, Feature.AGREES}
 
@@ -64,8 +64,6 @@ class _Checklist:
 
     def entries(self, drawn: Collection[str]) -> Iterator[Entry]:
         for part in self.parts:
-            if isinstance(part, m.FlowCall) and part.until is None:
-                continue
             if isinstance(part, _CHECKS) and self.source_text.of(part.span) not in drawn:
                 yield Entry(Role.CHECKS, terms.NESTED_CHECK.name, self.quoted(part.span))
         has = self.contents()

@@ -100,6 +100,9 @@ class StatementDescriber:
         goal = f"until {self.code(part.condition)}, which must hold within {self.text(part.within)}"
         return f"{goal}, repeatedly {self.block(part.body)}"
 
+    def within(self, part: m.Within) -> str:
+        return f"in at most {self.text(part.within)}, {self.block(part.body)}"
+
     def every(self, part: m.RepeatEvery) -> str:
         return f"every {self.text(part.every)} {self.block(part.body)}"
 
@@ -158,6 +161,8 @@ class StatementDescriber:
 
     def bind(self, part: m.Bind) -> str:
         start = f"set `{part.name}` to" if part.is_update else f"let `{part.name}` be"
+        if part.poll is not None:
+            return f"{self.until(part.poll)}, and {start} the last result"
         if part.call is not None:
             return f"{start} the result of {self.call(part.call)}"
         value = self.text(part.value) if part.value else ""
@@ -181,6 +186,8 @@ class StatementDescriber:
                     f"`{call.client.name}.{call.operation}`{values}"
                     f"{target_clause}{self.origin(call)}"
                 )
+            case m.FlowCall():
+                return f"`{call.operation}`"
             case m.HttpCall():
                 method = call.method
                 verb = "request"
@@ -242,6 +249,9 @@ class StatementDescriber:
         return f"within {self.text(part.within)}, {self.code(part.condition)} must hold"
 
     def until(self, part: m.WaitUntil) -> str:
+        if isinstance(poll := part.condition, m.CallOutcome) and poll.is_poll and poll.has:
+            goal = f"{self.code(poll.has)}, which must hold within {self.text(part.within)}"
+            return f"repeat {self.call(poll.call)} until {goal}"
         return (f"wait until {self.code(part.condition)}, which must hold within "
         f"{self.text(part.within)}")  # fmt: skip
 
@@ -338,6 +348,7 @@ _DESCRIBERS: dict[type[m.Statement], Callable[[StatementDescriber, Any], str]] =
     m.At: StatementDescriber.at,
     m.RepeatTimes: StatementDescriber.times,
     m.RepeatUntil: StatementDescriber.rounds,
+    m.Within: StatementDescriber.within,
     m.RepeatEvery: StatementDescriber.every,
     m.Pick: StatementDescriber.pick,
     m.For: StatementDescriber.loop,

@@ -18,6 +18,7 @@ from planc.model.scenario_facts import known_bug_of
 from planc.model.timeline import Constants, Guesses, Time, Timed, timed_statements
 from planc.model.titled_parts import sections
 from planc.tools.show.checklist_terms import Entry
+from planc.tools.show.fault_ends import FaultEnds
 from planc.tools.show.text_formatting import SourceText, seconds
 from planc.vocabulary import FAULTS
 from planc_vocabulary.faults import HEALING_FAULTS
@@ -62,15 +63,17 @@ def timeline(plan: m.Plan, scenario: m.Scenario, source_text: SourceText) -> Tim
     """Build the timeline of a scenario."""
     note = {True: " (stress on)", False: " (stress off)", None: ""}[plan.stress_of(scenario)]
     note += " (xfail)" if known_bug_of(plan, scenario) else ""
-    drawing = _Drawing(plan, source_text)
-    drawing.scenario(scenario)
+    statements = timed_statements(scenario.body, plan.find, Constants())
+    drawing = _Drawing(plan, source_text, FaultEnds(statements, source_text))
+    drawing.scenario(scenario, statements)
     is_certain = all(each.certain for each in drawing.bars)
     return Timeline(scenario.name + note, scenario.span.line, drawing.bars, is_certain)
 
 
 class _Drawing:
-    def __init__(self, plan: m.Plan, source_text: SourceText) -> None:
+    def __init__(self, plan: m.Plan, source_text: SourceText, fault_ends: FaultEnds) -> None:
         self.plan = plan
+        self.fault_ends = fault_ends
         self.source_text = source_text
         self.bars: list[Bar] = []
         self.open: list[Bar] = []
@@ -89,9 +92,9 @@ class _Drawing:
 
     # --- sequences ---
 
-    def scenario(self, scenario: m.Scenario) -> None:
+    def scenario(self, scenario: m.Scenario, body: Iterable[_Timed]) -> None:
         """Add the statements of a scenario, and one bar above those of each titled part."""
-        remaining = iter(timed_statements(scenario.body, self.plan.find, Constants()))
+        remaining = iter(body)
         end = 0.0
         for part, statements in sections(scenario):
             place, start = len(self.bars), end
@@ -127,6 +130,11 @@ class _Drawing:
             case m.Expect() | m.Eventually() | m.WaitUntil() | m.Stays() | m.RepeatUntil():
                 self.add("check", timed, _stated_end(timed))
                 self.steps(timed.children)
+            case m.Bind(poll=m.WaitUntil()):
+                self.add("check", timed, _stated_end(timed))
+            case m.Within():
+                self.add("check", timed, _stated_end(timed))
+                self.steps(timed.children)
             case m.Always() | m.Never():
                 self.invariant(timed)
             case m.Explore() | m.Play():
@@ -160,7 +168,7 @@ class _Drawing:
         self.open += (replace(each, line=line) for each in inner.open)
 
     def drawn_apart(self, timed: _Timed) -> _Drawing:
-        inner = _Drawing(self.plan, self.source_text)
+        inner = _Drawing(self.plan, self.source_text, self.fault_ends)
         inner.steps(timed.children)
         return inner
 
@@ -203,11 +211,10 @@ class _Drawing:
         elif part.trigger is not None:
             # The step can come at any time from now on, and the scenario does not wait for it.
             self.add("fault", timed, None, self.source_text.of(part.span, 120))
-        elif part.duration is not None:
-            self.add("fault", timed, _stated_end(timed))
         else:
-            until = _block_end(timed)
-            self.add("fault", timed, until if until and until > timed.start.estimate else None)
+            end, is_certain = self.fault_ends.of(part, timed)
+            self.add("fault", timed, end if end > timed.start.estimate else None)
+            self.bars[-1] = replace(self.bars[-1], certain=self.bars[-1].certain and is_certain)
 
     def declared_fault(self, part: m.FaultUse, timed: _Timed) -> None:
         inner = self.drawn_apart(timed)

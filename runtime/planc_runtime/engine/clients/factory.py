@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
-from itertools import takewhile
+from itertools import count, takewhile
 from typing import TYPE_CHECKING, Any
 
 from planc_host.bundled_libraries import BUNDLED_FOLDER, STALE_REPLICAS, STAND_INS
@@ -83,6 +83,7 @@ class ClientFactory:
     earlier_data: dict[Client, EarlierData] = field(default_factory=dict)
     shared_logins: dict[tuple[Client, str, str], SharedLogin] = field(default_factory=dict)
     """The login of each distinct `auth once call`."""
+    _bindings: Iterator[int] = field(default_factory=count)
     _hang_ups: dict[Client, HangUps] = field(default_factory=dict)
 
     def client_spec(
@@ -110,7 +111,8 @@ class ClientFactory:
         if any(isinstance(each.action, Flow) for each in client.operations.values()):
             from planc_runtime.engine.clients.flow_binding import with_flows
 
-            operations = with_flows(client, operations, scope)
+            draws = self.context.rng("flows", next(self._bindings))
+            operations = with_flows(client, operations, scope, draws)
         seconds = number(client.timeout if timeout is None else timeout, scope)
         spec = clients.ClientSpec(
             name=client.name,

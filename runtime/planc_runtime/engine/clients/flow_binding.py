@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
+from math import inf
+from random import Random
 from typing import Any
 
 from planc_runtime.clients import spec as clients
@@ -13,31 +16,40 @@ from planc_runtime.clients.flow_steps import (
     BoundStep,
     CallStep,
     CheckStep,
+    DuringStep,
     EndStep,
     FlowSpec,
     ForStep,
     LetStep,
+    PauseStep,
     Poll,
+    Seconds,
     UntilStep,
     WhenStep,
+    WithinStep,
 )
 from planc_runtime.engine.clients.flow_remainder import checkpoints_of
+from planc_runtime.faults.target_resolver import drawn
 from planc_runtime.plan.cell_texts import CELL_TEXTS, with_argument_texts
 from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.compiled_expr import compile_expr
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import Expr, Var, cell_texts_of, describe, subexpressions, value_of
 from planc_runtime.plan.flows import (
+    POLL_INTERVAL,
     Flow,
     FlowCall,
+    FlowDuring,
     FlowEnd,
     FlowExpect,
     FlowFor,
     FlowLet,
+    FlowPick,
     FlowStep,
     FlowUntil,
     FlowWait,
     FlowWhen,
+    FlowWithin,
 )
 from planc_runtime.plan.loop_items import loop_items
 from planc_runtime.plan.scope import Missing, Scope
@@ -47,14 +59,16 @@ from planc_vocabulary.protocols import get_protocol
 
 
 def with_flows(
-    client: Client, operations: Mapping[str, clients.OperationSpec], scope: Scope
+    client: Client, operations: Mapping[str, clients.OperationSpec], scope: Scope, rng: Random
 ) -> dict[str, clients.OperationSpec]:
-    """Return a client's operations with its flows bound."""
+    """Return a client's operations with its flows bound. `rng` makes their random choices."""
     bound = dict(operations)
     for name, operation in client.operations.items():
         if not isinstance(operation.action, Flow):
             continue
-        steps = tuple(_step(client, operation.action, e, scope) for e in operation.action.steps)
+        steps = tuple(
+            _step(client, operation.action, e, scope, rng) for e in operation.action.steps
+        )
         flow = FlowSpec(steps, "202" in client.ok_on, checkpoints_of(client, operation.action))
         bound[name] = replace(bound[name], flow=flow)
         for step in operation.action.steps:
@@ -73,17 +87,51 @@ def _response_fields(client: Client, step: FlowCall) -> frozenset[str]:
     return names.intersection(get_protocol(client.over, client.program).answer)
 
 
-def _step(client: Client, flow: Flow, step: FlowStep, scope: Scope) -> BoundStep:
+def _step(client: Client, flow: Flow, step: FlowStep, scope: Scope, rng: Random) -> BoundStep:
     match step:
         case FlowCall():
             return _call(client, flow, step, scope)
         case FlowWait():
-            return float(step.seconds)
+            return PauseStep(describe(step.seconds), _seconds(step.seconds, scope, rng))
         case FlowExpect():
             return CheckStep(describe(step.condition), _violation(step.condition, scope))
         case FlowEnd():
             return EndStep(step.next, step.names)
+        case FlowDuring():
+            seconds = _seconds(step.value, scope)
+            return DuringStep(describe(step.value), seconds, POLL_INTERVAL, step.exit)
+        case FlowWithin():
+            return WithinStep(describe(step.value), _seconds(step.value, scope), step.exit)
+        case FlowPick():
+            return ForStep("pick", step.name, partial(_picked, step, scope, rng), step.exit)
+    assert isinstance(step, FlowLet | FlowWhen | FlowFor | FlowUntil)
     return _computing_step(step, scope)
+
+
+def _seconds(duration: Any, scope: Scope, rng: Random | None = None) -> Seconds:
+    """With `rng`, the duration can be a range."""
+    if isinstance(duration, int | float):
+        fixed = float(duration)
+        return lambda names: fixed
+
+    def seconds(names: clients.Scope) -> float:
+        found = value_of(duration, _strict(names, scope))
+        found = drawn(found, rng) if rng else found
+        if type(found) is bool or not isinstance(found, int | float) or not 0 <= found < inf:
+            raise ValueError(f"{found!r} is not a duration")
+        return float(found)
+
+    return seconds
+
+
+def _picked(pick: FlowPick, scope: Scope, rng: Random, names: clients.Scope) -> list[int]:
+    inner = _strict(names, scope)
+    left = {position: value_of(each, inner) for position, each in enumerate(pick.weights)}
+    picked: list[int] = []
+    for _ in range(min(int(value_of(pick.value, inner)), len(left))):
+        picked += rng.choices(list(left), list(left.values()))
+        del left[picked[-1]]
+    return picked
 
 
 def _computing_step(step: FlowLet | FlowWhen | FlowFor | FlowUntil, scope: Scope) -> BoundStep:
@@ -103,7 +151,7 @@ def _computing_step(step: FlowLet | FlowWhen | FlowFor | FlowUntil, scope: Scope
         case FlowWhen():
             return WhenStep(text, holds, step.exit)
         case FlowUntil():
-            return UntilStep(text, holds, float(step.within), step.exit)
+            return UntilStep(text, holds, _seconds(step.within, scope), step.exit)
         case FlowFor() if step.name is None:
             return ForStep(
                 text, None, lambda names: loop_items(Range(1, int(value(names)))), step.exit
@@ -125,7 +173,7 @@ def _call(client: Client, flow: Flow, step: FlowCall, scope: Scope) -> CallStep:
     poll = None
     if step.until is not None:
         until, statuses = compile_expr(step.until, scope.view)[0], awaited_statuses(step.until)
-        poll = Poll(until, statuses, float(step.every), float(step.within))
+        poll = Poll(until, statuses, _seconds(step.every, scope), _seconds(step.within, scope))
     arguments = _arguments(step.arguments, scope)
     if needed := needed_as_text(client, flow, step):
         arguments = _unless_none(arguments, needed, scope)

@@ -106,7 +106,7 @@ class Remainder:
         names, spec = self._bound(flow, history), client.operations[self.name]
         assert spec.flow is not None
         once = [
-            replace(e, poll=replace(e.poll, within=0.0))
+            replace(e, poll=replace(e.poll, within=lambda _: 0.0))
             if isinstance(e, CallStep) and e.poll
             else e
             for e in spec.flow.steps

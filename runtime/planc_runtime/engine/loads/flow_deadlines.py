@@ -1,4 +1,4 @@
-"""Verdicts on the `until ... within` steps of the flows that a workload has run.
+"""Verdicts on the `within` of the steps and blocks of the flows that a workload has run.
 
 Such a step promises a deadline, as it does in a scenario. It has a result only after a miss.
 """
@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterator, Sequence
 from dataclasses import replace
 from math import inf
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
@@ -22,12 +22,12 @@ from planc_runtime.engine.loads.flow_expectations import (
 from planc_runtime.engine.overload.prompt_errors import prompt_errors
 from planc_runtime.engine.state.fault_periods import Period, overlaps_any
 from planc_runtime.history.operation import Operation
-from planc_runtime.history.operation_kinds import STOPPED_AT
+from planc_runtime.history.operation_kinds import MISSED_BLOCK, STOPPED_AT
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expr import describe
-from planc_runtime.plan.flows import FlowCall, FlowUntil
+from planc_runtime.plan.flows import Flow, FlowCall, FlowExpect, FlowUntil, FlowWithin
 from planc_vocabulary import excuses
 from planc_vocabulary.result_kinds import LATE, ResultKind
 
@@ -40,25 +40,41 @@ class Deadline(NamedTuple):
     client: Client
     flow: str
     position: int
-    step: FlowCall | FlowUntil
+    step: FlowCall | FlowUntil | FlowWithin
 
     def describe(self) -> str:
+        if isinstance(self.step, FlowWithin):
+            return f"ends within {_time_text(self.step.value)}"
         condition = self.step.until if isinstance(self.step, FlowCall) else self.step.value
-        return f"true within {self.step.within:g} s: {describe(condition)}"
+        return f"true within {_time_text(self.step.within)}: {describe(condition)}"
+
+    def is_of(self, check: FlowExpect) -> bool:
+        """Return whether this is the deadline of an `eventually`, which ends with that `expect`."""
+        flow = self.client.operations[self.flow].action
+        assert isinstance(flow, Flow)
+        is_checked = isinstance(self.step, FlowCall) and self.step.is_checked
+        return is_checked and check in flow.steps[self.position + 1 : self.position + 2]
 
     def is_missed_by(self, flow: Operation) -> bool:
-        return flow.extra.get(STOPPED_AT) == self.position and flow.reply_class in _MISSES
+        position = flow.extra.get(MISSED_BLOCK, flow.extra.get(STOPPED_AT))
+        return position == self.position and flow.reply_class in _MISSES
 
     @property
     def is_competing(self) -> bool:
+        if isinstance(self.step, FlowWithin):
+            return False
         names = [self.flow, *([self.step.operation] if isinstance(self.step, FlowCall) else [])]
         return any(self.client.operations[name].meaning.verb in _COMPETING for name in names)
+
+
+def _time_text(seconds: Any) -> str:
+    return f"{seconds:g} s" if isinstance(seconds, int | float) else describe(seconds)
 
 
 def flow_deadlines(workload: Workload) -> Iterator[Deadline]:
     for name, flow in sent_flows(workload):
         for position, step in enumerate(flow.steps):
-            if isinstance(step, FlowUntil) or (
+            if isinstance(step, FlowUntil | FlowWithin) or (
                 isinstance(step, FlowCall) and step.until is not None
             ):
                 yield Deadline(workload.client, name, position, step)

@@ -52,22 +52,24 @@ class FlowJudge:
 
     def record_verdicts(self) -> None:
         for workload in self.workloads:
-            for deadline in flow_deadlines(workload):
-                self._judge_deadline(workload, deadline)
+            missed = [e for e in flow_deadlines(workload) if not self._judge_deadline(workload, e)]
             for name, check in flow_checks(workload):
-                self._judge_expect(workload, name, check)
+                if not any(each.is_of(check) for each in missed):
+                    self._judge_expect(workload, name, check)
 
     @cached_property
     def _operations(self) -> list[Operation]:
         return [o for o in self.oplog.history if o.invoked >= self.since]
 
-    def _judge_deadline(self, workload: Workload, deadline: Deadline) -> None:
+    def _judge_deadline(self, workload: Workload, deadline: Deadline) -> bool:
+        """Return whether the deadline has passed its check."""
         flows = flows_of([workload], deadline.flow, self._operations)
         if any(map(deadline.is_missed_by, flows)):
             rivalled = disturbed_flows(workload, deadline.flow, self.workloads, self._operations)
             periods = fault_periods(self.faults)
             judge = partial(deadline_verdict, deadline, flows, self._operations, periods, rivalled)
-            self._record(deadline.step.location, judge, Concern.LIVENESS)
+            return self._record(deadline.step.location, judge, Concern.LIVENESS) is Result.PASSED
+        return True
 
     def _judge_expect(self, workload: Workload, name: str, check: FlowExpect) -> None:
         rivalled = set[int]()
@@ -96,7 +98,7 @@ class FlowJudge:
         location: SourceLocation | None,
         judge: Callable[[IsLimited], Verdict],
         concern: Concern,
-    ) -> None:
+    ) -> Result:
         """Record a verdict, and look again if it relies on a later limit to count its flows."""
         recorder = self.recorder
         has_limit = not ERROR_MEASURES.isdisjoint(self.config.declaration.facts.measures)
@@ -109,6 +111,7 @@ class FlowJudge:
         takes_measures = self.config.run is not Run.STRESS and self.config.strategy.defect is None
         if takes_measures and any(each.name == LIMITED_ERRORS.name for each in verdict.excuses):
             recorder.notes.provisional.append(look_again)
+        return verdict.result
 
     def _was_limited(self, flow: Operation) -> bool:
         """A limit on one request also judges the flows that an error of that request stopped."""

@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 from collections.abc import AsyncIterator, Awaitable, Iterator
+from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
@@ -22,9 +23,10 @@ from planc_runtime.engine.statements.expectation_kinds import has_measure
 from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.engine.statements.value_taker import ValueTaker
 from planc_runtime.engine.temporal_condition_evaluator import Conditions, InvariantMonitor, evidence
-from planc_runtime.errors import Inconclusive, StepFailed
+from planc_runtime.errors import Inconclusive, Overloaded, StepFailed
 from planc_runtime.plan.actions import At, Step
 from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.call_results import MultiNodeResult
 from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.expr import Expr, NamedValue, describe, prefetch, subexpressions
 from planc_runtime.plan.location import SourceLocation
@@ -36,6 +38,8 @@ from planc_vocabulary import limits
 
 _SHORTEST_ROUND = 0.001
 """Seconds that a round of `repeat until` takes at least, so that simulated time reaches its end."""
+_ROUNDING = 1e-6
+"""Seconds that absorb the rounding errors in a sum of waits that just meets its deadline."""
 
 
 class RunningTimeline(Protocol):
@@ -80,6 +84,12 @@ class ControlFlow:
         match source := statement.source:
             case Step(kind="python", arguments=(reference, *args)):
                 result = NamedValue(await self.steps.python(reference, args), None, source.location)
+            case Step(kind="wait_until", arguments=(condition,)):
+                last = await self.steps.wait_until(condition, source.options["within"])
+                results = [condition.result_of(each) for each in last.calls]
+                numbered = {f"call {number}": each for number, each in enumerate(results, 1)}
+                several = MultiNodeResult(None, None, source.location, numbered)
+                result = several if results[1:] else results[0]
             case Step():
                 result = await self.steps.request(source, must=False)
             case _:
@@ -141,13 +151,38 @@ class ControlFlow:
     def rounds(self, count: int) -> Iterator[int]:
         return self.steps.rounds(count)
 
+    @asynccontextmanager
+    async def within(self, within: Any, location: SourceLocation | None) -> AsyncIterator[None]:
+        """Interrupt a block at its deadline. Raises StepFailed, or Overloaded on a busy host."""
+        # The checks before the block must not use up its time.
+        await self.steps.claims.settle()
+        seconds = await self._deadline(within)
+        since = self.context.now()
+        try:
+            async with asyncio.timeout(seconds + _ROUNDING) as limit:
+                yield
+        except TimeoutError:
+            if not limit.expired():
+                raise
+        # Work that never waits cannot be interrupted.
+        if limit.expired() or self.context.now() - since > seconds + _ROUNDING:
+            missed = f"the block did not end within {seconds:g} s"
+            cause = self.conditions.extender.overload.explain_delay(since)
+            error = Overloaded(f"{missed}, but {cause}") if cause else StepFailed(missed)
+            error.location = location
+            raise error
+
+    async def _deadline(self, within: Any) -> float:
+        await self.context.prepare(within)
+        seconds = check_limit(limits.TIME_BOUND, number(within, self.context.scope()))
+        self.context.allow_time(seconds)
+        return seconds
+
     async def rounds_until(
         self, condition: Any, within: Any, location: SourceLocation | None
     ) -> AsyncIterator[int]:
         """Yield until a condition holds. Raises StepFailed if it is false after its time."""
-        await self.context.prepare(within)
-        seconds = check_limit(limits.TIME_BOUND, number(within, self.context.scope()))
-        self.context.allow_time(seconds)
+        seconds = await self._deadline(within)
         clock = self.context.now
         since = clock()
         for count in itertools.count():

@@ -275,6 +275,9 @@ class Interpreter:
     def repeat_until(self, condition: Any, within: Any) -> AsyncIterator[int]:
         return self._flow.rounds_until(condition, within, caller_location())
 
+    def within(self, seconds: Any) -> AbstractAsyncContextManager[None]:
+        return self._flow.within(seconds, caller_location())
+
     async def each(self, values: Any) -> Sequence[Expr]:
         location = caller_location()
         items = [NamedValue(each) for each in await self._flow.values.items(values, location)]

@@ -19,6 +19,7 @@ from planc_runtime.engine.clients.not_found_tracker import is_not_found
 from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.judge.findings import Finding
 from planc_runtime.engine.loads.operation_proof import OperationProof
+from planc_runtime.engine.monitor.condition_sampler import Sample
 from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.record.claims import Claim, Limit, NoRegression, Seen, Tolerated, leaves
 from planc_runtime.engine.record.facts import Judgement
@@ -265,7 +266,7 @@ class StepRunner:
             reply.value, None, step.location, fields, call=call, quotes=quotes
         )
 
-    async def wait_until(self, condition: Any, within: Any) -> None:
+    async def wait_until(self, condition: Any, within: Any) -> Sample:
         await self._context.prepare(within)
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         self._context.allow_time(seconds)
@@ -279,8 +280,9 @@ class StepRunner:
                 on_miss = None
                 if self._conditions.topology.world.real_time:
                     on_miss = self._diagnosis().slow_wait_reporter(condition, seconds)
-                await self._conditions.wait_until(condition, seconds, on_miss)
+                last = await self._conditions.wait_until(condition, seconds, on_miss)
         self._symptoms.forget(condition)
+        return last
 
     @contextmanager
     def _advising(self, condition: object) -> Iterator[None]:

@@ -42,7 +42,7 @@ class Flows:
         names = self.names | variables(dict(zip(parameters, arguments, strict=True)))
         steps = _Steps(self.loads, workload, execution)
         try:
-            yield from steps.block(workload.operation.action.steps, names)
+            yield from steps.block(workload.operation.action.body, names)
             execution.request.code = 200
         except Stopped:
             pass
@@ -59,7 +59,11 @@ class Flows:
                 raise Unspecified  # planc's probes of the recovery may meet the defect.
             for step in walk(self.loads.workload(name).operation.action):
                 line = step.span.line
-                if isinstance(step, n.FlowExpect | n.FlowExpectCall):
+                if isinstance(step, n.Eventually) and (late := _missed(line, executions)):
+                    if (result := self._within(late, executions, limited)) == "passed":
+                        raise Unspecified  # A late flow has also stopped before the check.
+                    yield step, result, runs[0]
+                elif isinstance(step, n.Expect | n.Eventually | n.Stays):
                     yield step, self._expect(line, executions, limited), runs[0]
                 elif getattr(step, "within", None) and (late := _missed(line, executions)):
                     yield step, self._within(late, executions, limited), runs[0]
@@ -129,30 +133,45 @@ class _Steps:
 
     def execute(self, step, names):
         match step:
-            case n.FlowCall():
-                response = _response((yield from self.call(step, names)))
+            case n.CallStatement(call=call):
+                yield from self.call(step, call, names)
+            case n.Let(value=n.ClientCall() as call) | n.Assign(value=n.ClientCall() as call):
+                response = _response((yield from self.call(step, call, names)))
                 self.define(step, Variable(response["value"], response), names)
-            case n.FlowExpectCall(call=call, form="has", has=condition):
-                request = yield from self.send(call, names)
-                self.stop_unless(isinstance(request.code, int), request)
-                holds = decide(condition, names | variables(_response(request)))
-                self.check(step, holds is True, "violated")
-            case n.FlowLet(value=value):
+            case n.Let(value=value) | n.Assign(value=value):
                 self.define(step, Variable(evaluate(value, names)), names)
-            case n.FlowExpect(condition=condition):
+            case n.Expect(expectation=n.ExpectCondition(condition=n.CallOutcome() as outcome)):
+                yield from self.expect_call(step, outcome, names)
+            case n.Eventually(condition=outcome) | n.WaitUntil(condition=outcome):
+                poll = n.Poll(step.span, outcome.has, None, step.within)
+                yield from self.poll(outcome.call, poll, names)
+            case n.Stays(condition=outcome, duration=duration):
+                end = self.clock() + evaluate(duration, names)
+                yield from self.expect_call(step, outcome, names)
+                while self.clock() < end:
+                    yield from self.wait(POLL)
+                    yield from self.expect_call(step, outcome, names)
+            case n.Within(within=within, body=body):
+                deadline = self.clock() + evaluate(within, names)
+                yield from self.block(body, names)
+                if self.clock() > deadline:
+                    raise Unspecified  # The flow stops after whichever request is late.
+            case n.Pick(choices=[only]):
+                yield from self.block(only.body, names)
+            case n.Expect(expectation=n.ExpectCondition(condition=condition)):
                 self.check(step, decide(condition, names) is True, "violated")
-            case n.FlowWait(duration=duration):
+            case n.Wait(duration=duration):
                 yield from self.wait(evaluate(duration, names))
-            case n.FlowWhen(condition=condition, body=body, otherwise=otherwise):
+            case n.When(condition=condition, body=body, otherwise=otherwise):
                 holds = is_true(evaluate(condition, names))
                 yield from self.block(body if holds else otherwise or (), names)
-            case n.FlowFor(name=name, values=values, body=body):
+            case n.For(name=name, values=values, body=body):
                 for value in evaluate(values, names):
                     yield from self.block(body, names | {name.id: Variable(value)})
-            case n.FlowRepeat(times=times, body=body):
+            case n.RepeatTimes(times=times, body=body):
                 for _ in range(evaluate(times, names)):
                     yield from self.block(body, names)
-            case n.FlowRepeatUntil(condition=condition, within=within, body=body):
+            case n.RepeatUntil(condition=condition, within=within, body=body):
                 deadline = self.clock() + evaluate(within, names)
                 while not (holds := decide(condition, names) is True) and self.clock() < deadline:
                     yield from self.block(body, names)
@@ -160,10 +179,16 @@ class _Steps:
             case _:
                 raise NotImplementedError(step)
 
+    def expect_call(self, step, outcome, names):
+        request = yield from self.send(outcome.call, names)
+        self.stop_unless(isinstance(request.code, int), request)
+        holds = decide(outcome.has, names | variables(_response(request)))
+        self.check(step, holds is True, "violated")
+
     def define(self, step, variable, names):
-        if step.is_update:
+        if isinstance(step, n.Assign):
             vars(names[step.name.id]).update(vars(variable))
-        elif step.name:
+        else:
             names[step.name.id] = variable
 
     def check(self, step, holds, reason):
@@ -181,11 +206,11 @@ class _Steps:
         arguments = [evaluate(each, names) for each in step.arguments]
         return self.loads.send(self.workload, step.operation.id, arguments, is_step=True)
 
-    def call(self, step, names):
-        if step.until is not None:
-            return (yield from self.poll(step, names))
-        request = yield from self.send(step, names)
-        tests_code = step.name and any(
+    def call(self, step, call, names):
+        if step.poll is not None:
+            return (yield from self.poll(call, step.poll, names))
+        request = yield from self.send(call, names)
+        tests_code = not isinstance(step, n.CallStatement) and any(
             isinstance(each, n.Attribute) and (each.value, each.name) == (step.name, "code")
             for each in walk(self.workload.operation.action)
         )
@@ -198,10 +223,10 @@ class _Steps:
             self.execution.request.code, self.execution.request.last_step = request.code, request
             raise Stopped
 
-    def poll(self, step, names):
+    def poll(self, call, step, names):
         deadline = self.clock() + evaluate(step.within, names)
         while True:
-            request = yield from self.send(step, names)
+            request = yield from self.send(call, names)
             if request.ended > request.sent:
                 raise Unspecified  # The next poll is due after the request's start, or its end.
             holds = decide(step.until, names | variables(_response(request))) is True

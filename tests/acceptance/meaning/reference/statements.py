@@ -148,6 +148,12 @@ class Interpreter:
 
     def execute(self, statement, names):
         match statement:
+            case n.CallStatement(call=call, poll=n.Poll() as poll):
+                yield from self.poll(statement, call, poll, names)
+            case n.Let(name=name, value=call, poll=n.Poll() as poll):
+                names[name.id] = yield from self.poll(statement, call, poll, names)
+            case n.Within():
+                yield from self.within(statement, names)
             case n.Let(name=name, value=value):
                 names[name.id] = variable(value, names)
             case n.Assign(name=name, value=value):
@@ -250,6 +256,22 @@ class Interpreter:
                 break
             yield
         return holds
+
+    def poll(self, statement, call, poll, names):
+        deadline = self.now + evaluate(poll.within, names)
+        while True:
+            response = send(call, names)
+            holds = response["code"] == 200 and decide(poll.until, names | variables(response))
+            if holds in (True, Invalid) or self.now >= deadline:
+                self.require(statement, holds)
+                return Variable(response["value"], response)
+            yield from self.later(self.now + (evaluate(poll.every, names) if poll.every else TICK))
+
+    def within(self, block, names):
+        deadline = self.now + evaluate(block.within, names)
+        for _ in self.block(block.body, names):
+            self.require(block, self.now + TICK <= deadline)
+            yield
 
     def loop(self, statement, names_of_rounds):
         rounds = [self.block(statement.body, names) for names in names_of_rounds]

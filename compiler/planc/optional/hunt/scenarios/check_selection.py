@@ -37,7 +37,7 @@ def explain_flow_checks(plan: m.Plan, workloads: Iterable[m.Workload]) -> Iterat
             continue
         for each in client.operations:
             is_sent = not workload.mix or dict(workload.mix).get(each.name)
-            if is_sent and any(isinstance(part, m.FlowExpect) for part in m.walk(each)):
+            if is_sent and each.has_check:
                 yield CheckNote(f"{client.name}.{each.name}", True, "each `expect` of this flow")
 
 

@@ -192,7 +192,7 @@ class _Unwrapper:
 
     def _one_pass(self, block: n.Node) -> Sequence[n.Node] | None:
         match block:
-            case n.RepeatTimes() | n.RepeatUntil():
+            case n.RepeatTimes() | n.RepeatUntil() | n.Within():
                 return block.body
             case n.Pick():
                 return next(each.body for each in block.choices if has_load(each, self._file))

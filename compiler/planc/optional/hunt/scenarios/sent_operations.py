@@ -96,7 +96,7 @@ def _of_workload(
             int(count) if count.isdecimal() else None,
             (*common, *own, *usual),
             (*common, *own, *large),
-            any(isinstance(each, m.FlowExpect) for each in m.walk(operation)),
+            operation.has_check,
             _called(client, operation.name),
         )
 

@@ -22,7 +22,16 @@ from planc.syntax import nodes as n
 from planc.syntax.traversal import walk, with_fields
 from planc.syntax.variables import updated_names, written_names
 
-_SETUP = (n.Let, n.CallStatement, n.Wait, n.WaitUntil, n.For, n.RepeatTimes, n.RepeatUntil)
+_SETUP = (
+    n.Let,
+    n.CallStatement,
+    n.Wait,
+    n.WaitUntil,
+    n.For,
+    n.RepeatTimes,
+    n.RepeatUntil,
+    n.Within,
+)
 _LITERALS = (n.Number, n.Quantity, n.Text, n.Bool, n.NoneLiteral, n.ListLiteral, n.Record)
 
 

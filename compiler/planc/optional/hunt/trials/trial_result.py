@@ -306,7 +306,7 @@ def _statements(plan: PlanFile) -> dict[str, n.Node]:
     nodes = (
         each
         for each in walk(tree)
-        if isinstance(each, (*CHECKS, n.WaitUntil, n.RepeatUntil, n.Run))
+        if isinstance(each, (*CHECKS, n.WaitUntil, n.RepeatUntil, n.Run, n.Within))
     )
     return {f"{file}:{node.span.line}": _unmarked(node) for node in nodes}
 
@@ -330,7 +330,7 @@ def _violations(
         statement = statements.get(PurePosixPath(each.line).name)
         check = statement if isinstance(statement, CHECKS) else None
         is_step = each.concern == "step" or isinstance(
-            statement, n.WaitUntil | n.RepeatUntil | n.Run
+            statement, n.WaitUntil | n.RepeatUntil | n.Run | n.Within
         )
         # The runtime reports an exception in the plan's Python as a failed step.
         if is_step and each.kind is not ResultKind.USER_CODE:

@@ -221,47 +221,13 @@ class DeclarationBinder(StatementBinder):
         for each in node.parameters:
             self.local(each, "parameter", node)
         if isinstance(node.action, n.Flow):
-            for step in node.action.steps:
-                self.flow_step(client, step)
+            self.flow_client = Declared(client.id)
+            self.visit_all(node.action.body)
+            self.flow_client = None
         else:
             self.visit_all(node.action)
         self.visit_children(node, "name", "parameters", "action", "defaults")
         self.close()
-
-    def flow_step(self, client: n.Name, step: n.Node) -> None:
-        if isinstance(step, n.FlowBlock):
-            self.visit_children(step, "name", "body", "otherwise")
-            self.flow_block(client, step, step.body)
-            if isinstance(step, n.FlowWhen):
-                self.flow_block(client, step, step.otherwise or ())
-        elif isinstance(step, n.FlowLet):
-            self.visit(step.value)
-            self.flow_variable(step)
-        elif isinstance(step, n.FlowCall):
-            operation = Member((Declared(client.id),), "operation", step.operation.id)
-            self.name(step.operation, operation)
-            self.visit_all(step.arguments)
-            self.flow_variable(step)
-            self.visit_children(step, "name", "operation", "arguments")
-        elif isinstance(step, n.FlowExpectCall):
-            self.flow_step(client, step.call)
-            self.visit_children(step, "call")
-        else:
-            self.visit(step)
-
-    def flow_block(self, client: n.Name, owner: n.FlowBlock, steps: tuple[n.FlowStep, ...]) -> None:
-        self.open(owner.span.end)
-        if isinstance(owner, n.FlowFor):
-            self.local(owner.name, "loop", owner)
-        for step in steps:
-            self.flow_step(client, step)
-        self.close()
-
-    def flow_variable(self, step: n.FlowCall | n.FlowLet) -> None:
-        if step.is_update:
-            self.visit_all(step.name)
-        elif step.name is not None:
-            self.local(step.name, "variable", step)
 
     def scenario(self, node: n.Scenario) -> None:
         for loop in node.loops:

@@ -20,6 +20,9 @@ _IDS = {"covers": "cover", "catches": "plant", "tags": "tag", "only on": "backen
 class StatementBinder(ScopeRecorder):
     """Visitor that descends into the children of any node without a handler."""
 
+    flow_client: Declared | None = None
+    """The client whose flow is being visited, which its calls need not name."""
+
     def block(self, body: Iterable[n.Node], end: int) -> None:
         self.open(end)
         self.visit_all(body)
@@ -48,7 +51,8 @@ class StatementBinder(ScopeRecorder):
 
     def let(self, node: n.Let) -> None:
         self.visit_all(node.value)
-        self.local(node.name, "variable", node)
+        self.local(node.name, "variable", node, first=node.poll.span.start if node.poll else None)
+        self.visit_all(node.poll)
 
     def together(self, node: n.Together) -> None:
         """Visit concurrent statements, whose names are visible only after all of them."""
@@ -61,7 +65,7 @@ class StatementBinder(ScopeRecorder):
             if isinstance(each, n.Together):
                 self._concurrent(each)
             else:
-                self.visit(each.value if isinstance(each, n.Let) else each)
+                self.visit_all((each.value, each.poll) if isinstance(each, n.Let) else each)
 
     def loop(self, node: n.For) -> None:
         self.visit_all(node.generated)
@@ -126,7 +130,7 @@ class StatementBinder(ScopeRecorder):
         self.visit_all(node.arguments)
 
     def client_call(self, node: n.ClientCall | n.KnownHarm) -> None:
-        owner = self.declared(node.client, "client")
+        owner = self.declared(node.client, "client") if node.client.id else self.flow_client
         owners = (owner,) if owner else ()
         self.name(node.operation, Member(owners, "operation", node.operation.id))
         self.visit_children(node, "client", "operation", "harm")
@@ -232,6 +236,7 @@ _HANDLERS: Mapping[type[n.Node], Any] = {
     n.Together: StatementBinder.together,
     n.For: StatementBinder.loop,
     n.Comprehension: StatementBinder.comprehension,
+    n.Within: StatementBinder.nested,
     n.TitledPart: StatementBinder.nested,
     n.AfterScenario: StatementBinder.nested,
     **dict.fromkeys(

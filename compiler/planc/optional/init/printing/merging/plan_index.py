@@ -8,6 +8,7 @@ from typing import NamedTuple
 from planc.optional.init.printing.merging.operation_shapes import is_same_write, is_write, shape
 from planc.optional.init.printing.merging.plan_items import Item, all_of, file_item
 from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
 from planc_formats.migrations import upgrade_gap
 
 _NO_WRITE = "a checked write"
@@ -79,12 +80,13 @@ class PlanIndex:
         mixes = all_of(n.Mix, tuple(each.node for each in workload.children))
         return [OperationName(client, name.id) for mix in mixes for name, _ in mix.parts]
 
-    def _steps(self, name: OperationName) -> list[n.FlowCall]:
-        return all_of(n.FlowCall, self.operation(name)) if name in self.operations else []
-
     def purpose(self, name: OperationName) -> OperationName:
         """Return the last write of a flow, whose other steps only prepare or await it."""
-        steps = (name._replace(name=e.operation.id) for e in self._steps(name) if not e.until)
+        operation = self.operation(name) if name in self.operations else None
+        polls = tuple(each for each in walk(operation) if getattr(each, "poll", None))
+        awaiting = {each.span for each in all_of(n.ClientCall, polls)}
+        calls = (each for each in all_of(n.ClientCall, operation) if each.span not in awaiting)
+        steps = (name._replace(name=each.operation.id) for each in calls)
         return [name, *filter(self.is_write, steps)][-1]
 
     def is_write(self, name: OperationName) -> bool:
