@@ -107,9 +107,9 @@ browser = planc.client(
                     "result",
                     planc.var("id"),
                     until=planc.var("code") == 200,
-                    name="page",
-                    every=0.05,
+                    every=planc.quantity("50ms"),
                     within=5.0,
+                    name="page",
                 ),
                 # > expect page == "PAGE {v}"
                 planc.flow_expect(
