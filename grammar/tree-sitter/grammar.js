@@ -96,7 +96,7 @@ module.exports = grammar({
 
     texts: $ => list($.text),
 
-    let: $ => seq('let', $.name, '=', choice($._expr, $._asking)),
+    let: $ => seq('let', $.name, '=', choice($._expr, $._asking, $._qualified_call)),
 
     allow: $ => seq('allow', $.id, $.text),
 
@@ -463,66 +463,7 @@ module.exports = grammar({
 
     option_until: $ => seq('until', $._expr),
 
-    flow: $ => seq('flow', '{', items($, $._flow_step), '}'),
-
-    _flow_step: $ => choice(
-      $.flow_call,
-      $.flow_setup_call,
-      $.flow_expect_call,
-      $.flow_implied_expect,
-      $.flow_expect,
-      $.flow_wait,
-      $.flow_let,
-      $.flow_when,
-      $.flow_for,
-      $.flow_repeat,
-      $.flow_repeat_until,
-    ),
-
-    flow_call: $ => seq(optional($._flow_variable), 'call', optional(seq($.name, '.')), $.name, '(', optional($.arguments), ')', optional(seq('until', $._expr, optional(seq('every', $._expr)), 'within', $._expr))),
-
-    flow_setup_call: $ => seq(optional($._flow_variable), 'call', optional(seq($.name, '.')), $.name, '(', optional($.arguments), ')', 'as', 'setup'),
-
-    flow_expect_call: $ => seq('expect', 'call', optional(seq($.name, '.')), $.name, '(', optional($.arguments), ')', optional($._flow_ending), optional($.known_bug)),
-
-    flow_implied_expect: $ => seq('call', optional(seq($.name, '.')), $.name, '(', optional($.arguments), ')', $._flow_ending, optional($.known_bug)),
-
-    flow_expect: $ => seq('expect', $._expr, optional($.known_bug)),
-
-    flow_wait: $ => seq('wait', $._expr),
-
-    flow_let: $ => seq($._flow_variable, $._expr),
-
-    flow_when: $ => seq('when', $._expr, $.flow_block, optional(seq('else', $.flow_block))),
-
-    flow_for: $ => seq('for', $._pattern, 'in', $._expr, $.flow_block),
-
-    flow_repeat: $ => seq('repeat', $._expr, 'times', $.flow_block),
-
-    flow_repeat_until: $ => seq('repeat', 'until', $._expr, 'within', $._expr, $.flow_block),
-
-    _flow_ending: $ => choice(
-      $.flow_ends_with,
-      $.flow_ends_badly,
-      $.flow_ends_late,
-    ),
-
-    flow_ends_with: $ => seq('has', $._expr),
-
-    flow_ends_badly: $ => 'fails',
-
-    flow_ends_late: $ => seq('times', 'out'),
-
-    _flow_variable: $ => choice(
-      $.flow_definition,
-      $.flow_update,
-    ),
-
-    flow_definition: $ => seq('let', $.name, '='),
-
-    flow_update: $ => seq('set', $.name, '='),
-
-    flow_block: $ => seq('{', items($, $._flow_step), '}'),
+    flow: $ => seq('flow', $.block),
 
     dialogue: $ => seq('flow', '{', items($, $._dialogue_step), '}'),
 
@@ -790,12 +731,8 @@ module.exports = grammar({
       $.wait,
       $.mark,
       $.together,
-      $.eventually,
-      $.eventually_until,
-      $.always,
-      $.never,
-      $.stays,
-      $.expect,
+      $.within,
+      $._check,
       $.abort,
       $.invariant,
       $.explore,
@@ -833,7 +770,7 @@ module.exports = grammar({
 
     for_together: $ => seq('for', $._pattern, 'in', $._expr, 'together', $.block),
 
-    assign: $ => seq('set', $.name, '=', choice($._expr, $._asking)),
+    assign: $ => seq('set', $.name, '=', choice($._expr, $._asking, $._qualified_call)),
 
     repeat_until: $ => seq('repeat', 'until', $._observed, 'within', $._expr, $.block),
 
@@ -859,21 +796,11 @@ module.exports = grammar({
 
     together: $ => seq('together', $.block),
 
-    eventually: $ => seq('eventually', 'within', $._operand, $._observed, optional($.known_bug)),
-
-    eventually_until: $ => seq('eventually', $._observed, 'within', $._expr, optional($.known_bug)),
-
-    always: $ => seq('always', $._observed, optional($.known_bug)),
-
-    never: $ => seq('never', $._observed, optional($.known_bug)),
-
-    stays: $ => seq('stays', 'for', $._operand, $._observed, optional($.known_bug)),
-
-    expect: $ => seq('expect', $._expectation, optional($.known_bug)),
+    within: $ => seq('within', $._expr, $.block),
 
     abort: $ => seq('abort', 'when', $._expectation),
 
-    invariant: $ => seq('invariant', $._declared_check),
+    invariant: $ => seq('invariant', $._check),
 
     explore: $ => seq('explore', $.plain, 'for', $._expr, 'steps', optional($.known_bug)),
 
@@ -906,6 +833,27 @@ module.exports = grammar({
     titled_part: $ => seq('steps', $.text, $.block),
 
     after_scenario: $ => seq('after', 'scenario', $.block),
+
+    _check: $ => choice(
+      $.eventually,
+      $.eventually_until,
+      $.always,
+      $.never,
+      $.stays,
+      $.expect,
+    ),
+
+    eventually: $ => seq('eventually', 'within', $._operand, $._observed, optional($.known_bug)),
+
+    eventually_until: $ => seq('eventually', $._observed, 'within', $._expr, optional($.known_bug)),
+
+    always: $ => seq('always', $._observed, optional($.known_bug)),
+
+    never: $ => seq('never', $._observed, optional($.known_bug)),
+
+    stays: $ => seq('stays', 'for', $._operand, $._observed, optional($.known_bug)),
+
+    expect: $ => seq('expect', $._expectation, optional($.known_bug)),
 
     known_bug: $ => seq('xfail', $.text),
 
@@ -950,7 +898,19 @@ module.exports = grammar({
 
     _operand: $ => $._range,
 
-    call_statement: $ => $._call,
+    call_statement: $ => choice(
+      $._call,
+      $._qualified_call,
+    ),
+
+    _qualified_call: $ => choice(
+      $.polled_call,
+      $.setup_call,
+    ),
+
+    polled_call: $ => seq($._asking, 'until', $._expr, optional(seq('every', $._expr)), 'within', $._expr),
+
+    setup_call: $ => seq($._asking, 'as', 'setup'),
 
     _call: $ => choice(
       $._asking,
@@ -1199,15 +1159,6 @@ module.exports = grammar({
     silence: $ => seq('silence', $.targets),
 
     corrupt_messages: $ => seq('corrupt', 'messages', 'of', $.targets),
-
-    _declared_check: $ => choice(
-      $.eventually,
-      $.eventually_until,
-      $.always,
-      $.never,
-      $.stays,
-      $.expect,
-    ),
 
     _fault_option: $ => choice(
       $.option_for,

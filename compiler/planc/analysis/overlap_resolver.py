@@ -49,6 +49,8 @@ def explore_together(
 
 def _check_step(resolver: ExpressionResolver, step: n.Statement) -> None:
     match step:
+        case n.Let(poll=n.Poll()) | n.CallStatement(poll=n.Poll()):
+            help = "remove `until`, or put the call into a flow"
         case n.Let(value=n.ClientCall() as own) | n.CallStatement(call=n.ClientCall() as own):
             if own.headers or own.timeout:
                 message = "a call inside `explore together` takes no `header` and no `timeout`"

@@ -66,7 +66,6 @@ service: env PORT = "{http}" => env PORT = "{port.http}"
 cluster: depends on postgres_nodes => use "planc/postgres"
 client: headers { A: "b", "X-Y": "z" } => header A "b"; header "X-Y" "z"
 client: me(t) GET "/me" returns json header A "{t}" => me(t) GET "/me" header A "{t}" returns json
-flow: eventually within 5s call show(v) has value.id == v => call show(v) until value.id == v within
 workload: mix show => mix show 100%
 workload: mix shop.show 100% => mix show 100%
 scenario: expect found has code == 200 => expect found.code == 200

@@ -123,7 +123,7 @@ class _Expansion(Canonicalizer):
 
     def _defined(self, bind: m.Bind, env: Env, names: dict[str, Form]) -> Iterator[Line]:
         """Yield the line of a `let` that sees `env`, and add its name to `names`."""
-        value = self.of(bind.value or bind.call, env)
+        value = self.of(bind.value or bind.poll or bind.call, env)
         is_fixed = bind.value is not None and self._is_fixed(bind.value, env)
         # A missing field fails the `let`, so that line is a check.
         can_fail = any(isinstance(each, m.Member | m.Element) for each in m.walk(bind))

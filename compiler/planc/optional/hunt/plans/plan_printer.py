@@ -315,7 +315,7 @@ def _without_unused(items: Sequence[Step], referrers: Sequence[Step]) -> list[St
             if any(declared_name(item) in each for each in others):
                 continue
             if isinstance(item, n.Let) and isinstance(item.value, CALLS):
-                remaining[index] = n.CallStatement(GENERATED, item.value)
+                remaining[index] = n.CallStatement(GENERATED, item.value, item.poll)
                 names[index] = _names([item.value])
             else:
                 del remaining[index], names[index]

@@ -117,6 +117,8 @@ class _Tracer:
                 self.fault(part, timed)
             case m.Heal():
                 self.heal("heal", [part.target] if part.target else [], timed)
+            case m.Bind(poll=m.WaitUntil(condition=condition)):
+                self.condition(condition, timed, timed.end.estimate)
             case m.Bind() if part.call is not None:
                 self.request(part.call, timed, now, accepts=True, reply=timed.values.bound(part))
             case m.Invoke():
