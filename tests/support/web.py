@@ -8,6 +8,7 @@ import socket
 import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from random import Random
 from typing import Any
 
 import planc_runtime.api as planc
@@ -20,7 +21,9 @@ from planc_runtime.plan.scope import Scope
 
 def client_spec(over: str, *operations: Operation, **settings: Any) -> ClientSpec:
     client, scope = planc.client("c", over=over, operations=operations), Scope()
-    bound = with_flows(client, {each.name: _operation(each, scope) for each in operations}, scope)
+    bound = with_flows(
+        client, {each.name: _operation(each, scope) for each in operations}, scope, Random(0)
+    )
     return ClientSpec("c", over, bound, **{"timeout": 30.0, **settings})
 
 

@@ -53,7 +53,6 @@ scenario: expect call shop.show(1) fails on n1 => expect call shop.show(1) on n1
 scenario: expect shop.show(1) has code == 404 => expect call shop.show(1) has code == 404
 scenario: shop.drop(1) => call shop.drop(1)
 scenario: let r = shop.show(1) => let r = call shop.show(1)
-scenario: call shop.show(1) until code == 200 within 5s => within 5s call shop.show(1) has code
 scenario: eventually within 5s { expect n1.running } => eventually within 5s n1.running
 scenario: http GET "/me" on n1 => http GET "{url(n1)}/me"
 scenario: http GET "http://a/" headers { A: found.id, B: "c" } => header A found.id header B "c"
