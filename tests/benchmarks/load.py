@@ -30,6 +30,7 @@ from collections.abc import Iterator
 from contextvars import copy_context
 from importlib.metadata import files
 from pathlib import Path
+from random import Random
 from typing import Any, NamedTuple
 
 import planc_runtime.api as planc
@@ -128,7 +129,9 @@ async def driven(
 ) -> Driven:
     """Drive a load, closed where it has no rate."""
     scope, declared = Scope(), planc.client("c", over=over, operations=operations)
-    specs = with_flows(declared, {each.name: bound(each, scope) for each in operations}, scope)
+    specs = with_flows(
+        declared, {each.name: bound(each, scope) for each in operations}, scope, Random(0)
+    )
     client = ClientSpec("c", over, specs, cookies=operations is FLOW)
     mix = {"job": 1.0} if operations is FLOW else {"read": 0.6, "write": 0.4}
     spec = LoadSpec(

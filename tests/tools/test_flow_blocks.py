@@ -90,6 +90,7 @@ def test_lint_sees_the_calls_and_checks_in_blocks(planc):
         ("when v == 1 {\n crash n1\n }", "concerns the whole scenario"),
         ("together {\n call page(1)\n }", "one request at a time"),
         ("wait until cursor == 1 within 1s", "watch a call"),
+        ("call page(1) timeout 1s", "as its client declares it"),
         ("always call page(1)", "no timeline"),
         ("expect p99 latency < 1s", "covers a whole run"),
         ("repeat every 1s {\n call page(1)\n }", "no timeline"),

@@ -24,6 +24,10 @@ _OWN_CALLS = (
     "a flow calls only operations of its own client, and checks only their responses",
     "write `call OP(...)` or `expect call OP(...) has CONDITION`, without a node",
 )
+_OWN_REQUEST = (
+    "a flow sends each operation as its client declares it",
+    "move `header` and `timeout` to the operation, and pass their values as arguments",
+)
 _MEASURE = (
     "a measure covers a whole run",
     "move it to a scenario; if you mean a variable of that name, rename the variable",
@@ -73,7 +77,7 @@ def _of_subject(subject: n.Node) -> Refusal | None:
         case n.CallOutcome(call=call):
             return _of_subject(call)
         case n.ClientCall(on=None, origin=None):
-            return None
+            return _OWN_REQUEST if subject.headers or subject.timeout else None
         case n.ClientCall() | n.HttpCall() | n.ExecCall() | n.PythonCall():
             return _OWN_CALLS
     return None
