@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shutil
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -82,3 +83,19 @@ def test_an_sql_client_takes_its_connection_from_its_library(check, library: str
     )
 
     assert status == 0, output
+
+
+@pytest.mark.process
+def test_an_excuse_for_a_whole_client_is_weaker(tmp_path) -> None:
+    plan = tmp_path / "case.plan"
+    rest = '}\nscenario "a" {\n  expect call api.put(1)\n}\n'
+    start = SERVICE + 'client api {\n  put(v) PUT "/" json v\n'
+    plan.write_text(start + rest)
+    for command in ("init -q", "add .", "-c user.name=a -c user.email=a@b commit -qm a"):
+        subprocess.run(["git", *command.split()], cwd=tmp_path, check=True)
+    plan.write_text(start + "  unknown when json.slow\n" + rest)
+
+    output = launch.planc("diff", "case.plan", "--against", "HEAD", cwd=tmp_path).stdout
+
+    assert "1 weaker" in output
+    assert "unknown when json.slow" in " ".join(output.split())

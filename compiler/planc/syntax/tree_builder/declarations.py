@@ -250,7 +250,7 @@ class Declarations(Statements):
     def action_and_clauses(self, children: Children) -> tuple[Any, dict[str, Any]]:
         """Divide the clauses of an operation between its request and the operation itself."""
         has_action = bool(children) and not isinstance(children[0], Option | n.OutcomeRule)
-        action, *written = children if has_action else (None, *children)
+        action, written = (children[0], children[1:]) if has_action else (None, children)
         options = [_as_option(each) for each in written]
         of_request = [each for each in options if each.name not in _OPERATION_CLAUSES]
         if action is None:

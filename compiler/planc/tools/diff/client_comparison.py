@@ -4,8 +4,11 @@ count as failures.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from planc import model as m
 from planc.analysis.preflight.checker_needs import meaning_of
+from planc.source.span import Span
 from planc.tools.diff import condition_comparison, stricter_edit_caveats
 from planc.tools.diff.canonical_form import Form
 from planc.tools.diff.change import (
@@ -68,8 +71,30 @@ def compare_operations(differ: Differ, old: m.Client, new: m.Client) -> None:
             failure_condition_changed = (
                 a and b and not differ.same(a.fails_when, b.fails_when, Scope())
             )
+            texts = _texts_with_rules(differ, a, b) if a and b else None
             differ.add(verdict, "client", f"an operation of `{new.name}` ({name})", a, b,
+                       texts=texts,
                        caveat=NOT_CHECKED if failure_condition_changed else None)  # fmt: skip
+
+
+def _texts_with_rules(differ: Differ, old: m.Operation, new: m.Operation) -> tuple[str, str] | None:
+    """Show the conditions that operations take from their client, which their own lines lack."""
+    sides = ((differ.old, old), (differ.new, new))
+    rules = [
+        "".join(f" ({word} when {side.text(span)})" for word, span in _inherited_rules(operation))
+        for side, operation in sides
+    ]
+    if rules[0] == rules[1]:
+        return None
+    return differ.old.text(old.span) + rules[0], differ.new.text(new.span) + rules[1]
+
+
+def _inherited_rules(operation: m.Operation) -> Iterator[tuple[str, Span]]:
+    own = operation.span
+    for word, condition in (("fails", operation.fails_when), ("unknown", operation.unknown_when)):
+        spans = (each.span for each in m.walk(condition))
+        if outside := next((e for e in spans if not own.start <= e.start < own.end), None):
+            yield word, outside
 
 
 def _needs_mention(differ: Differ, old: m.Client, new: m.Client, operation: m.Operation) -> bool:
