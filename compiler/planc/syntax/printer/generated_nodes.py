@@ -22,7 +22,10 @@ GENERATED = Span("", 0, 0, 0, 0, 0, 0)
 PLAIN_KEY = re.compile(r"[A-Za-z][A-Za-z0-9_]*")
 """A key that needs no quotes. A keyword is a name wherever a key can be."""
 _LARGEST, _SMALLEST = 2**63, 1e-20
-"""The range of a literal. The compiler refuses larger numbers, and more than 40 digits."""
+"""The range of a literal. The compiler refuses larger numbers, and more than 40 digits.
+
+The upper end is left out, because the digits that a float prints for it are a larger number.
+"""
 MAX_DEPTH = 28
 """The parser accepts 32 open brackets, including those of the enclosing block and of calls."""
 _SURROGATE = re.compile("([\ud800-\udbff]+|[\udc00-\udfff]+)")
@@ -107,7 +110,7 @@ def value_node(value: object, depth: int = 0) -> n.Expr:
 
 
 def _number(value: int | float) -> n.Expr:
-    if value and not _SMALLEST <= abs(value) <= _LARGEST:
+    if value and not _SMALLEST <= abs(value) < _LARGEST:
         return call("int" if isinstance(value, int) else "float", repr(value))
     size = n.Number(GENERATED, abs(value))
     # No comparison shows the sign of -0.0.
