@@ -40,9 +40,6 @@ def hint_for_value(name: n.Name, scope: Scope) -> Hint | None:
     """Return the hint for a name that is a field, or the variable of a block that has ended."""
     if name.id in _WORDS_FOR_NONE:
         return write_instead(name.span, "none")
-    if name.id.endswith("1") and scope.owners(single := name.id[:-1]) and single.isalpha():
-        hint = write_instead(name.span, single)
-        return Hint(f"{hint.help}; `nodes 1 of ... as {single}` adds no number", hint.fix)
     return _of_ended_block(name, scope) or _of_record(name, scope) or _of_response(name, scope)
 
 
