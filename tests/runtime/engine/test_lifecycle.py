@@ -333,7 +333,24 @@ def test_a_fault_is_recorded_with_its_own_line(play: Any, step: str) -> None:
     assert [fault.line for fault in summary.faults] == ["tiny.plan:12"]
 
 
-def test_an_unsupported_step_skips_the_scenario_and_heals_its_faults(play: Any) -> None:
+def test_an_unsupported_step_skips_the_scenario_and_heals_its_faults(
+    play: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # Otherwise, the scenario would be refused before its first step.
+    monkeypatch.setattr("planc_runtime.engine.lifecycle.fault_kinds_in", lambda declaration: [])
+    summary = play(
+        f"""
+        async with s.over(100.0) as run:
+            run.at(1.0, {OPEN_FAULT})
+            run.at(2.0, planc.limit_memory(planc.node(store, "n3"), 1000))
+        """
+    )
+    assert (summary.verdict, summary.skip) == (ScenarioVerdict.INCONCLUSIVE, "unavailable")
+    assert "cannot limit memory" in summary.because
+    assert summary.faults[0].healed
+
+
+def test_a_missing_hook_is_an_error_of_the_plan_and_heals_its_faults(play: Any) -> None:
     summary = play(
         f"""
         async with s.over(100.0) as run:
@@ -341,8 +358,8 @@ def test_an_unsupported_step_skips_the_scenario_and_heals_its_faults(play: Any) 
             run.at(2.0, planc.equivocate(planc.node(store, "n3")))
         """
     )
-    assert (summary.verdict, summary.skip) == (ScenarioVerdict.INCONCLUSIVE, "unavailable")
-    assert "make n3 equivocate" in summary.because
+    assert (summary.verdict, summary.skip) == (ScenarioVerdict.ERROR, None)
+    assert "the service of n3 has no hook `equivocate`" in summary.because
     assert summary.faults[0].healed
 
 

@@ -29,7 +29,7 @@ def served_offenders(
 ) -> list[Operation]:
     """Return the served requests of a window that have broken a limit, the clearest first.
 
-    `is_too_good` says that the plan has expected a worse value, as with `goodput == 0/s`.
+    `is_too_good` says that the plan has expected a worse value, as with `availability == 0%`.
     """
     row = MEASURES_BY_LABEL[name]
     if name == "latency":
