@@ -173,7 +173,7 @@ class StatementDescriber:
         return f"{verb} {self.call(part.call)}"
 
     def call(self, call: m.Call) -> str:
-        timeout = None if isinstance(call, m.PythonCall) else call.timeout
+        timeout = None if isinstance(call, m.PythonCall | m.FlowCall) else call.timeout
         return self.request(call) + (f" with a timeout of {self.text(timeout)}" if timeout else "")
 
     def request(self, call: m.Call) -> str:

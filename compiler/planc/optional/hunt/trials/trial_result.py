@@ -4,7 +4,7 @@ its summary and event log.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path, PurePosixPath
 
@@ -301,14 +301,19 @@ def _left_out(summary: ScenarioSummary) -> tuple[tuple[str, str], ...]:
 
 def _statements(plan: PlanFile) -> dict[str, n.Node]:
     """Return the checks and waits of a plan by their location, as the runtime writes it."""
-    tree, _ = parse(from_text(plan.text, plan.path))
     file = PurePosixPath(plan.path).name
     nodes = (
         each
-        for each in walk(tree)
+        for each in _outside_flows(plan)
         if isinstance(each, (*CHECKS, n.WaitUntil, n.RepeatUntil, n.Run, n.Within))
     )
     return {f"{file}:{node.span.line}": _unmarked(node) for node in nodes}
+
+
+def _outside_flows(plan: PlanFile) -> Iterator[n.Node]:
+    """The checks of a flow belong to its load, so a trial can neither select nor drop them."""
+    tree, _ = parse(from_text(plan.text, plan.path))
+    return walk(tuple(each for each in tree.declarations if not isinstance(each, n.Client)))
 
 
 def _unmarked(node: n.Node) -> n.Node:
@@ -397,9 +402,10 @@ def _ending(trial: Trial, summary: ScenarioSummary, outcome: ScenarioResult) -> 
 
 def _lines_with_checks(plan: PlanFile) -> set[str]:
     """Return the locations of the checks, and of the statements that contain one."""
-    tree, _ = parse(from_text(plan.text, plan.path))
     file = PurePosixPath(plan.path).name
-    holders = (node for node in walk(tree) if any(isinstance(e, CHECKS) for e in walk(node)))
+    holders = (
+        node for node in _outside_flows(plan) if any(isinstance(e, CHECKS) for e in walk(node))
+    )
     return {f"{file}:{node.span.line}" for node in holders}
 
 

@@ -28,7 +28,8 @@ def named_by(node: n.ClientCall | n.OperationSelection) -> OperationName:
 
 
 def calls_of(node: n.Node) -> list[OperationName]:
-    return [*map(named_by, all_of(n.ClientCall, node))]
+    """Return the operations that a statement calls. The calls of a flow name no client."""
+    return [named_by(each) for each in all_of(n.ClientCall, node) if each.client.id]
 
 
 def gap_of(node: n.Node) -> str:
