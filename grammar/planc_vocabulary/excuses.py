@@ -10,18 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from planc_vocabulary.phrases import plural
-
-
-@dataclass(frozen=True, slots=True)
-class Excused:
-    """The use of an excuse in one result."""
-
-    name: str
-    """The name of a row of `EXCUSES` or of `recovery_exemptions.EXEMPTIONS`."""
-    count: int
-    """The number of observations that it has covered."""
-    text: str
-    """The line that the reports print."""
+from planc_vocabulary.result_kinds import Excused
 
 
 @dataclass(frozen=True, slots=True, eq=False)

@@ -5,6 +5,7 @@ Messages are for people and may be reworded. A component that reacts to a result
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from enum import StrEnum
 
 
@@ -96,6 +97,18 @@ class ResultKind(StrEnum):
     @classmethod
     def _missing_(cls, value: object) -> ResultKind:
         return cls.UNKNOWN
+
+
+@dataclass(frozen=True, slots=True)
+class Excused:
+    """The use of an excuse in one result."""
+
+    name: str
+    """The name of a row of `excuses.EXCUSES` or of `recovery_exemptions.EXEMPTIONS`."""
+    count: int
+    """The number of observations that it has covered."""
+    text: str
+    """The line that the reports print."""
 
 
 class Routine(str):

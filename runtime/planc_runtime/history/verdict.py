@@ -14,8 +14,7 @@ from typing import Any
 
 from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import EXAMPLES, Exchange
-from planc_vocabulary.excuses import Excused
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import Excused, ResultKind
 
 
 class Result(StrEnum):

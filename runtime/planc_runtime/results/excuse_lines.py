@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from planc_vocabulary.excuses import Excused
+from planc_vocabulary.result_kinds import Excused
 
 if TYPE_CHECKING:
     from planc_runtime.results.summary import ScenarioSummary

@@ -26,10 +26,9 @@ from planc_runtime.results.json_record import Record, find_record, read_record, 
 from planc_runtime.results.story import Story
 from planc_runtime.results.time_use import TimeUse
 from planc_vocabulary.additions import Added, describe_added
-from planc_vocabulary.excuses import Excused
 from planc_vocabulary.format_versions import SUMMARY
 from planc_vocabulary.implied_checks import NO_EXIT
-from planc_vocabulary.result_kinds import LOST, ResultKind, Routine
+from planc_vocabulary.result_kinds import LOST, Excused, ResultKind, Routine
 from planc_vocabulary.rolled_back import FLUSH, RolledBack, describe_changes
 from planc_vocabulary.scenario_runs import Run
 

@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from planc_runtime.engine.recovery.exemptions import syncs_in_doubt
+from planc_runtime.engine.recovery.circumstances import syncs_in_doubt
 
 
 def fault(kind, end, node="n1"):

@@ -7,8 +7,8 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from planc_runtime.engine.attempts import Attempt, Decision, Outcome
+from planc_runtime.engine.record.recovery import IS_REFUSAL
 from planc_runtime.engine.scenario_config import RefusedLoad, ScenarioConfig
-from planc_runtime.engine.state.run_notes import IS_REFUSAL
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.additions import Added

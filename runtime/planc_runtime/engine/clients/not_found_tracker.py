@@ -12,15 +12,14 @@ from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.realtime_order import changed_nothing
+from planc_runtime.engine.record.entries import AbsentAnswers
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.history.http_not_found import name_statuses
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Client
-from planc_vocabulary.excuses import ABSENT_KEY, Excused
 from planc_vocabulary.operation_verbs import PERSISTENT_VERBS
 
 
@@ -79,9 +78,9 @@ class AbsentKeys:
         self.assume(client, name, reply)
         self._excused_errors.append(reply.error)
 
-    def excuses(self) -> Iterator[Excused]:
-        if errors := self._excused_errors:
-            yield ABSENT_KEY.used(len(errors), statuses=name_statuses(set(errors)))
+    def passed_over(self) -> Iterator[AbsentAnswers]:
+        if self._excused_errors:
+            yield AbsentAnswers(tuple(self._excused_errors))
 
     def may_be_absent(self, client: Client, name: str, args: Sequence[Any]) -> bool:
         """Return whether a read names something that no call has stored a value in."""

@@ -15,6 +15,7 @@ from typing import NamedTuple
 
 from planc_runtime.clients.login_session import Session
 from planc_runtime.engine.clients.sent_operations import only_reads, sent_operations
+from planc_runtime.engine.record.entries import SESSION_ADVICE, RejectedSessions
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active_fault_registry import ActiveFaults
@@ -22,12 +23,10 @@ from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.entities import Client
 from planc_runtime.results.summary import FaultSummary, Reason
-from planc_vocabulary.excuses import SECOND_LOGIN, Excused
 from planc_vocabulary.faults import CLOCK_SHIFTS, HEALED_BY_START
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.result_kinds import ResultKind, Routine
 
-_ADVICE = "to test that a session survives, `call` the login in a client without `auth call`"
 _EXPIRY_TOLERANCE = 0.8
 """The share of its lifetime after which a session may expire. Lifetimes are rounded, and an
 observed one includes the pause before the next request."""
@@ -100,24 +99,23 @@ class SecondLogins:
                 if restart and not self._expired(each, expiry) and self._is_hidden(each, change):
                     text = (
                         f"a session did not survive `{restart.name}`, and "
-                        f"`{client.name}.{each.operation}` had to log in again; {_ADVICE}; "
+                        f"`{client.name}.{each.operation}` had to log in again; {SESSION_ADVICE}; "
                         "if sessions may be lost, check data that the scenario has stored"
                     )
                     yield Reason(kind=ResultKind.SESSION_LOST, line=restart.line, text=text)
                     break
 
-    def excuses(self) -> Iterator[Excused]:
+    def rejected_sessions(self) -> Iterator[RejectedSessions]:
         rejected = Counter(each.client.name for each in self._rejections)
         shared = {e.client.name for e in self._rejections if e.client.token and e.client.token.once}
         for client, count in rejected.items():
-            answer = "401, 403 or the login page" if client in shared else "401 or 403"
-            yield SECOND_LOGIN.used(count, client=client, answer=answer, advice=_ADVICE)
+            yield RejectedSessions(client, count, client in shared)
 
     def remarks(self, *, had_faults: bool) -> Iterator[str]:
         if had_faults:
             for client in sorted(self._reconnected - {e.client.name for e in self._rejections}):
                 yield Routine(
-                    f"the client {client} logged in again for a new connection; {_ADVICE}"
+                    f"the client {client} logged in again for a new connection; {SESSION_ADVICE}"
                 )
 
     def _restart(self, session: Session, now: float) -> FaultSummary | None:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from itertools import islice
 
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.state.run_notes import SILENT_NODES
+from planc_runtime.engine.record.recovery import SILENT_NODES
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.results.fault_selection import disturbances, overlapping

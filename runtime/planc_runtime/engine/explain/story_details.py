@@ -19,9 +19,9 @@ from planc_runtime.engine.explain.outage_sequel import describe_sequel
 from planc_runtime.engine.explain.violation_log_lines import line_about
 from planc_runtime.engine.nodes.cluster_links import linked_clusters
 from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.record.recovery import UNRECOVERED
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
-from planc_runtime.engine.state.run_notes import UNRECOVERED
 from planc_runtime.engine.state.run_phases import MajorityOutage, RunPhases
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.operation_kinds import FLOW, FLOW_PROCESS, kind_of

@@ -6,12 +6,13 @@ entries in the same order.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any
 
 from planc_runtime.engine.judge.dispatch import judge
+from planc_runtime.engine.judge.exemptions import exemption
 from planc_runtime.engine.judge.findings import Finding
 from planc_runtime.engine.judge.idle_faults import unread_clocks
 from planc_runtime.engine.judge.needs import Need
@@ -31,19 +32,23 @@ from planc_runtime.engine.record.entries import (
     Examined,
     ObservedExit,
     OfTrial,
+    Overlooked,
     Premature,
+    Restarts,
     SeenAgain,
+    Sighted,
+    Sighting,
     Spared,
     Stated,
     Stopped,
     Withdrawn,
 )
+from planc_runtime.engine.record.recovery import Unchecked, Unserved
 from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.results.summary import NO_UNEXPECTED_EXIT, Reason
+from planc_runtime.results.summary import Reason
 from planc_runtime.results.verdict_rule import JUDGED, Ending, verdict_of
-from planc_vocabulary.excuses import Excused
-from planc_vocabulary.result_kinds import NODE, ResultKind
+from planc_vocabulary.result_kinds import Excused, ResultKind
 
 
 class Docket:
@@ -71,6 +76,11 @@ class Docket:
         """State what has been found at the end of the run, without announcing it."""
         self.append(Stated(self.new_number(), heading, Seen(verdict), None))
 
+    def sight(self, heading: Heading, sighting: Sighting, at: float | None = None) -> int:
+        """Record what a check of planc's own has seen, and return its number."""
+        self.append(Sighted(number := self.new_number(), heading, sighting, at))
+        return number
+
     def new_number(self) -> int:
         self.next_number += 1
         return self.next_number - 1
@@ -83,6 +93,9 @@ class Docket:
                 self._stated[number] = entry
                 if isinstance(claim, Seen):
                     self._findings[number] = Finding(number, heading, claim.verdict, at)
+            case Sighted(number, heading, sighting, at):
+                if verdict := _judge_sighting(sighting):
+                    self._findings[number] = Finding(number, heading, verdict, at)
             case SeenAgain():
                 self._refute([entry.number], lambda _: entry.verdict, entry.at)
             case Premature():
@@ -98,10 +111,16 @@ class Docket:
                 self.reasons.append(entry.reason)
             case Spared():
                 self.excuses[entry.excuse] = None
+            case Unchecked():
+                self._excuse_unchecked(entry)
             case Stopped():
                 self.ending, self.because, self.has_all_results = entry.ending, entry.because, False
             case Closed():
                 self._close(entry)
+            case _ if isinstance(entry, Overlooked):
+                from planc_runtime.engine.judge.overlooked import excuse_of
+
+                self.excuses[excuse_of(entry)] = None
 
     def examine(self, number: int) -> Need[Any] | None:
         """Let the judge examine a claim. If it lacks evidence, return that and change nothing."""
@@ -160,6 +179,22 @@ class Docket:
             if each.result is Result.PASSED:
                 self._findings[each.number] = replace(each, verdict=objection(each.verdict), at=at)
 
+    def _excuse_unchecked(self, entry: Unchecked) -> None:
+        if excuse := exemption(entry.situation):
+            self.excuses[excuse.used_for(entry.subject)] = None
+        else:
+            text = f"recovery of {entry.subject} was not checked, and no exemption applies"
+            self.reasons.append(Reason(kind=ResultKind.NOT_EXECUTED, text=text))
+
+    def _judge_exits(self, exits: Sequence[ObservedExit]) -> None:
+        from planc_runtime.engine.judge.exits import cause_of, excused_exits, unexpected_exit
+
+        number = max(self._findings, default=0)
+        for exited in (each for each in reversed(exits) if not cause_of(each.circumstances)):
+            number += 1
+            self._findings[number] = unexpected_exit(exited, number, self.record.rules.line)
+        self.excuses |= dict.fromkeys(excused_exits(exits))
+
     def _doubted(self, closed: Closed) -> list[Finding]:
         if not self.has_failure:
             return []
@@ -177,10 +212,8 @@ class Docket:
             if each.at is None and self.ending is Ending.FAILED_STEP:
                 self.ending = Ending.INCOMPLETE
                 self.because = f"{each.heading.line}: {each.shown.measured}"
-        number = max(self._findings, default=0)
-        for exited in (each for each in reversed(closed.exits) if not each.cause):
-            number += 1
-            self._findings[number] = _unexpected(exited, number, self.record.rules.line)
+        if closed.exits:
+            self._judge_exits(closed.exits)
         self.reasons += RunDoubts(self.record, self.findings).reasons(closed)
         self.excuses |= dict.fromkeys(unread_clocks(self.record.faults))
         self.has_all_results = True
@@ -192,6 +225,17 @@ class Docket:
             self.because = None
 
 
+def _judge_sighting(sighting: Sighting) -> Verdict | None:
+    # The rules are imported late, because a healthy system needs none of them.
+    if isinstance(sighting, Unserved):
+        from planc_runtime.engine.judge.lasting_outages import judge_outage
+
+        return judge_outage(sighting)
+    from planc_runtime.engine.judge.exits import judge_restarts, judge_sidecar
+
+    return judge_restarts(sighting) if isinstance(sighting, Restarts) else judge_sidecar(sighting)
+
+
 def _too_early(entry: Premature, passed: Verdict) -> Verdict:
     measured = (
         f"it ended at {entry.ended:.3f} s, before `{entry.fault}` above it began at "
@@ -199,18 +243,3 @@ def _too_early(entry: Premature, passed: Verdict) -> Verdict:
         "after the block, or give it an `at`"
     )
     return Verdict(Result.INCONCLUSIVE, measured, passed.wanted)
-
-
-def _unexpected(exited: ObservedExit, number: int, line: str) -> Finding:
-    """Return the failure of a node that has exited without a cause in the plan."""
-    log = [f"the last lines of {exited.log}:", *exited.last_lines]
-    verdict = Verdict(
-        Result.FAILED,
-        f"{exited.node} {exited.description}",
-        "no node exits, unless the scenario or the service is `mortal`",
-        log if exited.last_lines else [f"{exited.log} is empty"],
-        {NODE: exited.node},
-        ResultKind.UNEXPECTED_EXIT,
-        exited.symptom,
-    )
-    return Finding(number, Heading(line, NO_UNEXPECTED_EXIT, leads=True), verdict, exited.at)

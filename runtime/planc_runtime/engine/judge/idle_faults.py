@@ -9,9 +9,9 @@ from planc_runtime.engine.record.facts import FaultFacts, Rules
 from planc_runtime.history.verdict import Concern
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import Reason
-from planc_vocabulary.excuses import UNREAD_CLOCK, Excused
+from planc_vocabulary.excuses import UNREAD_CLOCK
 from planc_vocabulary.faults import CLOCK_SHIFTS
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import Excused, ResultKind
 
 
 def fault_reasons(faults: Sequence[FaultFacts], *, may_be_idle: bool) -> Iterator[Reason]:

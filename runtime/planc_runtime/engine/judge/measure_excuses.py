@@ -21,10 +21,10 @@ from planc_vocabulary.excuses import (
     DECLINED_REQUEST,
     SETTLING,
     UNTIMED_REQUEST,
-    Excused,
     ExcuseRule,
 )
 from planc_vocabulary.measures import MEASURES_BY_LABEL
+from planc_vocabulary.result_kinds import Excused
 
 _DECLINED = DECLINED | {ReplyClass.REDIRECTED}
 

@@ -22,6 +22,7 @@ from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.loads.recoveries import Recoveries, RecoveryWatcher
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.record.entries import SkippedMessages
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.fault_periods import fault_periods, overlaps_any
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -38,7 +39,6 @@ from planc_runtime.plan.entities import Subscribers, Workload
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.results.summary import Reason
 from planc_vocabulary import limits
-from planc_vocabulary.excuses import SKIPPED_MESSAGE
 from planc_vocabulary.operation_semantics import Meaning
 from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import ResultKind
@@ -268,7 +268,7 @@ class SubscriptionRunner:
             if subscription.missing() and member.subscriber.error is not None:
                 errors.append(member.subscriber.error)
         if skipped:
-            self.recorder.excuse(SKIPPED_MESSAGE.used(skipped))
+            self.recorder.docket.append(SkippedMessages(skipped))
         if errors:
             text = (
                 f"{plural(len(errors), 'subscriber')} lacked messages and could not reconnect "

@@ -1,15 +1,16 @@
-"""Detection of nodes that exit unexpectedly, and of the faults that may explain an exit."""
+"""Detection of nodes that exit unexpectedly, and of the circumstances of each exit."""
 
 from __future__ import annotations
 
 import contextlib
 import signal
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from planc_runtime.engine.nodes.log_tail import LogEnd, excerpt, last_lines, read_end
 from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.record.entries import ExitCircumstances, NearbyFault, ObservedExit
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.fault_periods import end_of
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
@@ -19,16 +20,10 @@ from planc_runtime.interfaces.external_nodes import ExitCause, ExternalNode
 from planc_runtime.interfaces.fault_evidence import InjectionStatus, installed
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.results.summary import ExitSummary
-from planc_vocabulary.excuses import FATAL_FAULT, Excused
-from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.implied_checks import exit_permission
 
-GRACE_PERIOD = 2.0
-"""Seconds after a fault is healed in which it may still explain an exit."""
 _SYMPTOM_LINES = 15
 """The lines in which an exception names the symptom. Saved findings depend on this number."""
-PROBE_GRACE_PERIOD = 45.0
-"""The same for a liveness probe: its default period, and the default time to shut down."""
 SHUTDOWN_PERIOD = 15.0
 """Seconds in which a server may notice the death of a child, and shut its other children down."""
 _SIGNALS = {each.value: each.name for each in signal.Signals}
@@ -45,7 +40,7 @@ class NodeExit:
     """The path of the node's log."""
     last: tuple[str, ...]
     """The last lines of its log."""
-    at: float = 0.0
+    circumstances: ExitCircumstances
     restarted: bool = False
     """True if the node's restart policy starts it again."""
     symptom: str = ""
@@ -54,6 +49,15 @@ class NodeExit:
     reason: str = ""
     """The exception that ended it, or else its first fatal line or its last message."""
     started: float = 0.0
+
+    @property
+    def at(self) -> float:
+        return self.circumstances.at
+
+    def observed(self) -> ObservedExit:
+        return ObservedExit(
+            self.node, self.circumstances, self.symptom, self.description, self.log, self.last
+        )
 
     def summary(self) -> ExitSummary:
         return ExitSummary(
@@ -89,7 +93,6 @@ class UnexpectedExits:
         """The size of each log at its node's last exit."""
         self._forgotten: set[ActiveFault] = set()
         self.all: list[NodeExit] = []
-        self.excuses: list[Excused] = []
         self.on_violation: Callable[[bool], None] = lambda _: None
         """Called for each exit that nothing in the plan explains, with `_started_under_fault`."""
         self.announce: Callable[[str], None] = lambda _: None
@@ -102,6 +105,7 @@ class UnexpectedExits:
         if node.state is not NodeState.CRASHED or node.killed or key in self._seen:
             return
         from planc_runtime.checkers.log_traceback_parser import exception_name
+        from planc_runtime.engine.judge.exits import cause_of
 
         self._seen.add(key)
         node.forget()
@@ -109,14 +113,14 @@ class UnexpectedExits:
         policy = node.service.restart
         if policy.limit is not None and node.node.exit_status and not node.restarting:
             exit_text += f", and had used up its {policy.limit} restarts"
-        cause = self._cause(node)
+        circumstances = self._circumstances(node)
         if not node.restarting and (fault := self._child_crash(node)):
             exit_text = f"exited with {describe_exit(node.node.exit_status)}"
-            cause = f"in response to `{fault.record.name}`"
+            circumstances = replace(circumstances, lost_child=fault.record.name)
             if not is_starting:
                 evidence = installed(f"{node.display_name} {exit_text} in response")
                 self._faults.enter_crash(fault, node, while_down(node, evidence))
-        if not cause:
+        if not (cause := cause_of(circumstances)):
             self.on_violation(self._started_under_fault(node))
         node.emit_state(f"{exit_text}: {cause}" if cause else exit_text)
         description = f"{exit_text} (seen at {self._world.now():.3f} s)"
@@ -143,7 +147,7 @@ class UnexpectedExits:
         self.all.append(
             NodeExit(
                 node.display_name, description, cause, str(log), end.lines or tuple(excerpt(log)),
-                self._world.now(), node.restarting, symptom, status, reason,
+                circumstances, node.restarting, symptom, status, reason,
                 node.restarts.since,
             )
         )  # fmt: skip
@@ -179,6 +183,8 @@ class UnexpectedExits:
 
     def _child_crash(self, node: ClusterNode) -> ActiveFault | None:
         """Return the recent `crash child` of this incarnation that explains its exit."""
+        from planc_runtime.engine.judge.exits import GRACE_PERIOD
+
         now, period = self._world.now(), SHUTDOWN_PERIOD
         for fault in self._newest_faults():
             record = fault.record
@@ -191,33 +197,25 @@ class UnexpectedExits:
                 return fault if record.end is None or now <= record.end + period else None
         return None
 
-    def _cause(self, node: ClusterNode) -> str:
-        """Return the fault that explains an exit, or the setting that allows it."""
+    def _circumstances(self, node: ClusterNode) -> ExitCircumstances:
+        now = self._world.now()
         if node.service.job is not None and not node.restarting:
-            return ""
+            return ExitCircumstances(now)
         if setting := exit_permission(
             node.service.name,
             restart=node.service.restart.when if node.restarting else "no",
             is_mortal=node.service.mortal,
             in_mortal=self._config.declaration.mortal,
         ):
-            return setting
-        now = self._world.now()
-        for fault in self._newest_faults():
-            if node in fault.nodes and _can_kill(fault, now):
-                return self._excused(node, f"under `{fault.record.name}`")
-        if isinstance(node.node, ExternalNode) and node.node.exit_cause is ExitCause.PROBE:
-            # A probe may depend on other nodes, so a fault on any node can make it fail.
-            for record in reversed([fault.record for fault in self._faults.all]):
-                recent = record.end is None or now <= record.end + PROBE_GRACE_PERIOD
-                if recent and record.hold is not InjectionStatus.SKIPPED:
-                    cause = f"probably ended by its liveness probe under `{record.name}`"
-                    return self._excused(node, cause)
-        return ""
-
-    def _excused(self, node: ClusterNode, cause: str) -> str:
-        self.excuses.append(FATAL_FAULT.used(1, node=node.display_name, cause=cause))
-        return cause
+            return ExitCircumstances(now, setting)
+        own = [each for each in self._newest_faults() if node in each.nodes]
+        by_probe = isinstance(node.node, ExternalNode) and node.node.exit_cause is ExitCause.PROBE
+        faults = (
+            NearbyFault(each.record.name, each.kind, each.record.end, each in own)
+            for each in (reversed(self._faults.all) if by_probe else own)
+            if each.record.hold is not InjectionStatus.SKIPPED
+        )
+        return ExitCircumstances(now, faults=tuple(faults), is_by_probe=by_probe)
 
 
 def _has_hit(fault: ActiveFault, node: ClusterNode) -> bool:
@@ -226,16 +224,6 @@ def _has_hit(fault: ActiveFault, node: ClusterNode) -> bool:
         target is node and handle.evidence.hold is InjectionStatus.SKIPPED
         for target, handle in zip(fault.nodes, fault.handles, strict=False)
     )
-
-
-def _can_kill(fault: ActiveFault, now: float) -> bool:
-    record = fault.record
-    definition = FAULTS[fault.kind]
-    if not definition.may_kill or record.hold is InjectionStatus.SKIPPED:
-        return False
-    # An instantaneous fault, such as file damage, can kill the node whenever it next reads the
-    # file.
-    return not definition.lasts or record.end is None or now <= record.end + GRACE_PERIOD
 
 
 def describe_exit(status: int | None) -> str:

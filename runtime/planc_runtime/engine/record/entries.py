@@ -10,12 +10,94 @@ from dataclasses import dataclass
 from planc_runtime.engine.overload.cpu_waits import Period
 from planc_runtime.engine.record.claims import Claim, Heading, Strength
 from planc_runtime.engine.record.facts import Fact
+from planc_runtime.engine.record.recovery import Unchecked, Unserved
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.history.witness import Replica
 from planc_runtime.results.summary import Reason
 from planc_runtime.results.verdict_rule import Ending
-from planc_vocabulary.excuses import Excused
+from planc_vocabulary.result_kinds import Excused
+
+SESSION_ADVICE = "to test that a session survives, `call` the login in a client without `auth call`"
+
+
+@dataclass(frozen=True, slots=True)
+class NearbyFault:
+    name: str
+    kind: str
+    end: float | None
+    is_on_node: bool
+
+
+@dataclass(frozen=True, slots=True)
+class ExitCircumstances:
+    """What the plan had allowed or done when a node exited."""
+
+    at: float
+    setting: str = ""
+    """The setting that lets the node exit."""
+    faults: tuple[NearbyFault, ...] = ()
+    """The latest comes first."""
+    is_by_probe: bool = False
+    lost_child: str = ""
+    """The fault that had just killed a child of the node."""
+
+
+@dataclass(frozen=True, slots=True)
+class ObservedExit:
+    """See `NodeExit`."""
+
+    node: str
+    circumstances: ExitCircumstances
+    symptom: str
+    description: str
+    log: str
+    last_lines: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Restarts:
+    """The exits after which a restart policy has started a node again."""
+
+    times: tuple[float, ...]
+    last: ObservedExit
+    error: str
+    """Why it could not be started again."""
+    is_mortal: bool
+    streak: int
+    """How often it has exited without settling in between."""
+    started_up: float
+    """The time until which other nodes may have been starting."""
+    body_end: float
+    disturbances: tuple[tuple[float, float | None, float], ...]
+    """The start and the end of each fault or exploration, and the seconds in which the other nodes
+    that it has restarted must be ready.
+    """
+
+
+@dataclass(frozen=True, slots=True)
+class SidecarRestarts:
+    """See `SidecarExits`."""
+
+    account: str
+    times: tuple[float, ...]
+    goes_on: bool
+    last_lines: tuple[str, ...]
+    is_mortal: bool
+    faults: tuple[tuple[float, float | None], ...]
+
+
+Sighting = Unserved | Restarts | SidecarRestarts
+"""What a check that planc adds has seen. It has a result only if that is no pass."""
+
+
+@dataclass(frozen=True, slots=True)
+class Sighted:
+    number: int
+    heading: Heading
+    sighting: Sighting
+    at: float | None
+    """None if it concerns the end of the run."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -152,24 +234,56 @@ class Spared:
 
 
 @dataclass(frozen=True, slots=True)
+class LateWait:
+    """A wait of the set-up that has ended only in the time that a busy host had taken away."""
+
+    subject: str
+    bound: float
+    seconds: float
+    host_delay: str
+
+
+@dataclass(frozen=True, slots=True)
+class AbsentAnswers:
+    """The replies to the calls that had to succeed, and found no key."""
+
+    errors: tuple[str | None, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class RejectedSessions:
+    client: str
+    count: int
+    is_shared: bool
+
+
+@dataclass(frozen=True, slots=True)
+class SkippedMessages:
+    """Those that subscribers without a position have missed while they reconnected."""
+
+    count: int
+
+
+@dataclass(frozen=True, slots=True)
+class FailedExecutions:
+    """Those of a test command that ran as a load."""
+
+    suite: str
+    count: int
+    total: int
+    first_failure: str
+
+
+Overlooked = LateWait | AbsentAnswers | RejectedSessions | SkippedMessages | FailedExecutions
+"""The observations that belong to no claim, and after which the scenario has gone on."""
+
+
+@dataclass(frozen=True, slots=True)
 class Stopped:
     """An error has ended the run."""
 
     ending: Ending
     because: str
-
-
-@dataclass(frozen=True, slots=True)
-class ObservedExit:
-    """See `NodeExit`."""
-
-    node: str
-    at: float
-    cause: str
-    symptom: str
-    description: str
-    log: str
-    last_lines: tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -242,6 +356,7 @@ class Comparable:
 Entry = (
     Fact
     | Stated
+    | Sighted
     | Examined
     | Gathered
     | HostDelays
@@ -252,6 +367,8 @@ Entry = (
     | OfTrial
     | Doubted
     | Spared
+    | Unchecked
+    | Overlooked
     | Stopped
     | Closed
     | Aftermath

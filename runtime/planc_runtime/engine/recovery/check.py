@@ -120,7 +120,7 @@ class Recovery:
         return (
             Has.LOAD.given(self.phases.workloads)
             | Has.FAULT.given(self.healings.applied)
-            | Has.ABSENCE.given(self.lasting_errors.exemptions.unhealed or has_exit)
+            | Has.ABSENCE.given(self.lasting_errors.circumstances.unhealed or has_exit)
         )
 
     def _was_reached(self, cluster: str) -> bool:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from planc_host import optional_parts
-from planc_runtime.engine.recovery.exemptions import Exemptions
-from planc_runtime.engine.recovery.readiness import WaitReady
+from planc_runtime.engine.recovery.circumstances import Circumstances
+from planc_runtime.engine.recovery.healing import WaitReady
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.retries import Retries
 from planc_runtime.interfaces.suites import ChecksSuites, RunsSuite
@@ -15,7 +15,7 @@ from planc_runtime.interfaces.suites import ChecksSuites, RunsSuite
 @dataclass(slots=True)
 class CommandRecovery:
     recorder: Recorder
-    exemptions: Exemptions
+    circumstances: Circumstances
     retries: Retries
     wait_ready: WaitReady
     _suites: ChecksSuites | None = None
@@ -27,7 +27,7 @@ class CommandRecovery:
     async def after_block(self, suite: RunsSuite) -> None:
         if self._suites is None:
             self._suites = optional_parts.suite_recovery(
-                self.recorder, self.exemptions, self.retries, self.wait_ready
+                self.recorder, self.circumstances, self.retries, self.wait_ready
             )
         await self._suites.after_block(suite)
 

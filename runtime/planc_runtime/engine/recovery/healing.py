@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from itertools import chain, product
 from math import inf
@@ -12,9 +13,12 @@ from planc_runtime.engine.nodes.cluster_links import observed_calls
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.fault_periods import end_of
+from planc_runtime.errors import CannotRun
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_vocabulary.faults import HEALED_BY_START
+
+WaitReady = Callable[[ClusterNode], Awaitable[object]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,3 +118,10 @@ class Healings:
 
 def has_exited(node: ClusterNode) -> bool:
     return bool(node.starts) and not (node.running or node.restarting or node.completed)
+
+
+async def wait_for_nodes(topology: Topology, wait_ready: WaitReady) -> None:
+    """Keep a slow start out of the time for a recovery. A node that stays unready fails later."""
+    for node in (each for each in topology.nodes() if each.running):
+        with suppress(CannotRun):
+            await wait_ready(node)

@@ -18,7 +18,10 @@ from planc_runtime.checkers.verdicts import inconclusive, violated
 from planc_runtime.engine.clients.flow_remainder import Miss, Remainder, has_work, requests_of
 from planc_runtime.engine.clients.probe_recording import request_of
 from planc_runtime.engine.loads.flow_expectations import flow_checks, flows_of, with_same_flows
-from planc_runtime.engine.recovery.exemptions import Excuse, Exemptions
+from planc_runtime.engine.record.recovery import (
+    Untestable,
+)
+from planc_runtime.engine.recovery.circumstances import Circumstances
 from planc_runtime.engine.recovery.messages import subject_of
 from planc_runtime.engine.recovery.sender import Sender
 from planc_runtime.engine.state.fault_periods import Period, fault_periods, overlaps_any
@@ -36,7 +39,7 @@ from planc_runtime.plan.expr import describe
 from planc_runtime.plan.flows import FlowExpect
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.phrases import plural
-from planc_vocabulary.recovery_exemptions import NO_SESSION, RESULTS_EXPIRE, Checked
+from planc_vocabulary.recovery_exemptions import Checked
 from planc_vocabulary.result_kinds import LOST, ResultKind
 
 _MAX_FLOWS, _COMPARED = 500, 3
@@ -49,7 +52,7 @@ class InterruptedFlows:
     oplog: OperationLog
     phases: RunPhases
     faults: ActiveFaults
-    exemptions: Exemptions
+    circumstances: Circumstances
     sender: Sender
     retries: Retries
     _examined: set[int] = field(default_factory=set)
@@ -75,20 +78,14 @@ class InterruptedFlows:
             rest = Remainder.of(workload, name, position)
             if rest is None or self.recorder.has_failed:
                 continue
-            if excuse := self.exemptions.of_nodes(
-                self.sender.nodes(workload), Checked.FLOW, with_workers=True
-            ):
-                self._announce(excuse, rest)
-            else:
+            nodes = self.sender.nodes(workload)
+            upstream = self.circumstances.of_nodes(nodes, Checked.FLOW, with_workers=True)
+            if not self.circumstances.skips(upstream, _subject_of(rest)):
                 await self._judge(rest, stopped, flows)
 
     def _record(self, check: FlowExpect, verdict: Verdict | None) -> None:
         if verdict is not None:
             self.recorder.record_expectation(check.location, verdict.wanted, verdict)
-
-    def _announce(self, excuse: Excuse, rest: Remainder) -> None:
-        subject = subject_of(rest.workload.on.name, [rest.name])
-        self.exemptions.announce(excuse, f"the interrupted flows {subject}")
 
     async def _judge(
         self, rest: Remainder, stopped: Sequence[Operation], flows: Sequence[Operation]
@@ -120,7 +117,7 @@ class InterruptedFlows:
             send = partial(self.sender.send, workload, node, marks=request_of(verb_of(flow)))
             miss = await rest.run(flow, history, self.sender.spec(workload), send, self.phases.now)
             if miss is not None and miss.lacks_session:
-                self._announce(Excuse(NO_SESSION), rest)
+                self.circumstances.leave_unchecked(Untestable("lacks a session"), _subject_of(rest))
             if miss is None or miss.lacks_session:
                 return None
             misses.append(miss)
@@ -131,7 +128,7 @@ class InterruptedFlows:
     async def _perishes(self, rest: Remainder, flow: Operation, flows: Sequence[Operation]) -> bool:
         """Return whether flows that no fault has touched lose their results at this flow's age."""
         history, age = self.oplog.history.operations, self.phases.now() - flow.invoked
-        faults = self.exemptions.healings.of(rest.workload.on.name).faults
+        faults = self.circumstances.healings.of(rest.workload.on.name).faults
         last_fault = max((e.record.start for e in faults if e.kind in HEALED_BY_START), default=0.0)
         later = (o for o in flows if o.invoked > max(last_fault, flow.invoked) and o.succeeded)
         intact = (o for o in later if rest.was_reached_by(o) and not rest.is_superseded(o, history))
@@ -156,7 +153,7 @@ class InterruptedFlows:
                 measured = f"{text}; `{last.f}` of one ended with {last.error}"
                 verdict = inconclusive(describe(rest.check().condition), measured)
                 return replace(verdict, kind=ResultKind.FLOWS_STOPPED)
-        self._announce(Excuse(RESULTS_EXPIRE), rest)
+        self.circumstances.leave_unchecked(Untestable("results expire"), _subject_of(rest))
         return None
 
     def _lost(self, rest: Remainder, flow: Operation, miss: Miss, stopped: int) -> Verdict:
@@ -172,6 +169,10 @@ class InterruptedFlows:
         requests = requests_of(flow, self.oplog.history.operations)
         proof = [*requests[:-1][: rest.start], requests[-1]]
         return violated(wanted, measured, proof, culprits={proof[0].index}, mark=LOST, symptom=LOST)
+
+
+def _subject_of(rest: Remainder) -> str:
+    return f"the interrupted flows {subject_of(rest.workload.on.name, [rest.name])}"
 
 
 def _interrupted(

@@ -10,38 +10,46 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from planc_runtime.engine.clients.answers import Answer, depends_on_state, is_read_only, may_block
+from planc_runtime.engine.judge.exemptions import excuse_for_stress_run, exemption
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.overload.patience import Patience
+from planc_runtime.engine.record.recovery import (
+    IS_REFUSAL,
+    SILENT_NODES,
+    UNRECOVERED,
+    ProbeReply,
+    Situation,
+    SuspectOperation,
+    Unserved,
+)
 from planc_runtime.engine.recovery import messages
+from planc_runtime.engine.recovery.circumstances import (
+    Circumstances,
+    later_restart,
+)
 from planc_runtime.engine.recovery.damaged_keys import damaged_keys
-from planc_runtime.engine.recovery.exemptions import Excuse, Exemptions, caused_by
-from planc_runtime.engine.recovery.later_restarts import unfinished_outages
+from planc_runtime.engine.recovery.healing import WaitReady
 from planc_runtime.engine.recovery.probes import Outage, Probes
-from planc_runtime.engine.recovery.readiness import WaitReady
 from planc_runtime.engine.recovery.suspects import (
     LoadEnding,
     Suspect,
     is_served,
     requests_by_operation,
+    unfinished_outages,
 )
 from planc_runtime.engine.recovery.tolerance import ANY_SERVICE, FEWEST, ONE_SUCCESS, Tolerance
 from planc_runtime.engine.scenario_config import RefusedLoad
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.retries import Schedule
-from planc_runtime.engine.state.run_notes import IS_REFUSAL, SILENT_NODES, UNRECOVERED
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import is_probe
-from planc_runtime.history.verdict import Concern, Verdict
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Workload
-from planc_vocabulary import recovery_exemptions as table
 from planc_vocabulary.scenario_runs import Run
 
-_Finding = tuple[Suspect, Verdict]
-_KNOWN_TO_THE_DECLARED_RUN = (table.EXPECTED_BY_MEASURE, table.EXPECTED_BY_STEP, table.NEVER_WORKED)
-"""A stress run evaluates no measure, and may send an operation only after the first fault."""
+_Finding = tuple[Suspect, Unserved]
 _MOST_SHARED = 0.75
 """The part of the patience that earlier waits can use up. They have sent other requests."""
 
@@ -50,16 +58,16 @@ _MOST_SHARED = 0.75
 class LastingErrors:
     recorder: Recorder
     oplog: OperationLog
-    exemptions: Exemptions
+    circumstances: Circumstances
     probes: Probes
     wait_ready: WaitReady
 
     async def check(self, workloads: Sequence[Workload]) -> None:
-        """Record a verdict for each workload that has not recovered, and is not exempt."""
+        """Record the outage of each workload that has not recovered, and is not exempt."""
         endings = [ending for each in workloads if (ending := self._ending(each))]
-        await self.judge({each: list(self._suspects(each)) for each in endings})
+        await self.probe({each: list(self._suspects(each)) for each in endings})
 
-    async def judge(self, suspects: Mapping[LoadEnding, Sequence[Suspect]]) -> None:
+    async def probe(self, suspects: Mapping[LoadEnding, Sequence[Suspect]]) -> None:
         """Probe the suspects of some workloads, and record the outages that last."""
         endings, began = list(suspects), self.probes.retries.now()
         for ending in suspects:
@@ -81,7 +89,7 @@ class LastingErrors:
         outages = await self._after_slow_starts(outages)
         for ending in endings:
             own = [each for each in outages if each.suspect.workload is ending.workload]
-            if found := self._verdict(ending, own) or self._before_restarts(ending):
+            if found := self._lasting(ending, own) or self._before_restarts(ending):
                 self.record(*found)
 
     # --- how long to wait ---
@@ -97,38 +105,38 @@ class LastingErrors:
         """Return an outage that the plan's own bound or the stress run has already condemned."""
         if not suspects or self._is_wait_useless:
             return None
-        changed = self.exemptions.phases.last_change
+        changed = self.circumstances.phases.last_change
         bounds = (each for each in self.recorder.notes.recovery_bounds if each.judged_at >= changed)
         for bound in sorted(bounds, key=lambda each: each.seconds):
             from planc_runtime.engine.recovery.declared_bound import outages_beyond
 
             outages = await outages_beyond(bound, ending, suspects, self.probes)
-            if found := self._verdict(ending, outages):
-                verdict = messages.beyond_bound(found[1], bound)
-                if self.recorder.summary.run is Run.STRESS:
+            if found := self._lasting(ending, outages):
+                if is_stress_run := self.recorder.summary.run is Run.STRESS:
                     self.recorder.notes.deferred.add(ending.workload.name)
-                    verdict = messages.deferred(verdict)
-                return found[0], verdict
-        earlier = self.exemptions.config.earlier_outages - self.recorder.notes.outages.keys()
+                limit = bound.line, bound.seconds
+                return found[0], replace(found[1], bound=limit, is_stress_run=is_stress_run)
+        earlier = self.circumstances.config.earlier_outages - self.recorder.notes.outages.keys()
         known = [each for each in suspects if (each.workload.name, each.operation) in earlier]
-        if found := self._verdict(ending, await self.probes.outages(known, Schedule(0.0))):
-            return found[0], messages.as_in_stress_run(found[1])
+        if found := self._lasting(ending, await self.probes.outages(known, Schedule(0.0))):
+            return found[0], replace(found[1], follows_stress_run=True)
         return None
 
     def _awaited_since(self, suspects: Sequence[Suspect], began: float) -> float:
         """Count the earlier waits for the same outage, but only in a run that cannot pass."""
         if not self.recorder.has_open_check:
             return self.probes.retries.now()
-        waits = (self.exemptions.phases.waited_in_vain(e.workload.on.name) for e in suspects)
+        waits = (self.circumstances.phases.waited_in_vain(e.workload.on.name) for e in suspects)
         longest = _MOST_SHARED * self.probes.retries.default.seconds
         return max(began - min(waits, default=0.0), self.probes.retries.now() - longest)
 
     def _is_exempt(self, outage: Outage) -> bool:
         """A node, or one that it uses, can exit while it is probed."""
         suspect = outage.suspect
-        if outage.refusal in self.exemptions.config.usual_refusals or outage.is_due_to_state:
+        if outage.refusal in self.circumstances.config.usual_refusals or outage.is_due_to_state:
             return True
-        return all(self.exemptions.of_load(suspect.workload, each) for each in suspect.nodes)
+        upstream = (self.circumstances.of_load(suspect.workload, each) for each in suspect.nodes)
+        return all(map(exemption, upstream))
 
     async def _after_slow_starts(self, outages: list[Outage]) -> list[Outage]:
         """A node that does not listen yet gets the time that the plan allows for its start."""
@@ -145,17 +153,16 @@ class LastingErrors:
 
     def total_outages(self, workloads: Sequence[Workload]) -> dict[LoadEnding, list[Suspect]]:
         """Return the operations that no node has served lately. One success clears each."""
-        found, absent = {}, self.exemptions.absent
+        found, absent = {}, self.circumstances.absent
         for workload in workloads:
             nodes = [each for each in self.probes.sender.nodes(workload) if each not in absent]
-            excuses = (self.exemptions.of_load(workload, each) for each in nodes)
-            if excuse := self.exemptions.of_measures(workload, None) or next(
-                filter(None, excuses), None
-            ):
-                self._excuse(workload, excuse, workload.on.name)
+            situations: list[Situation] = [self.circumstances.of_measures(workload, None)]
+            situations += (self.circumstances.of_load(workload, each) for each in nodes)
+            if exempt := next(filter(exemption, situations), None):
+                self._leave_out(workload, exempt, workload.on.name)
                 continue
             requests = requests_by_operation(self.oplog.history, workload)
-            healing = self.exemptions.healings.of(workload.on.name)
+            healing = self.circumstances.healings.of(workload.on.name)
             ending = LoadEnding(workload, healing, nodes, requests)
             operations = [replace(each, tolerance=ANY_SERVICE) for each in ending.operations()]
             works = any(not each.ends_badly for each in operations)
@@ -170,14 +177,19 @@ class LastingErrors:
     def _ending(self, workload: Workload) -> LoadEnding | None:
         """Return the requests of a workload to the nodes that must serve it again, if any."""
         cluster, nodes = workload.on.name, self.probes.sender.nodes(workload)
-        claim = self.exemptions.of_measures(workload, None)
-        excuses = {each: claim or self.exemptions.of_load(workload, each) for each in nodes}
+        measured = self.circumstances.of_measures(workload, None)
+        situations: dict[ClusterNode, Situation] = {
+            each: measured if exemption(measured) else self.circumstances.of_load(workload, each)
+            for each in nodes
+        }
+        excuses = {node: exemption(each) for node, each in situations.items()}
         required = [each for each in nodes if not excuses[each]]
         is_judged = workload.name in self.recorder.notes.judged_by_majority
         whole = f"single nodes and keys of {cluster}" if is_judged else cluster
         for excuse in dict.fromkeys(filter(None, excuses.values())):
-            names = ", ".join(each.display_name for each in nodes if excuses[each] == excuse)
-            self._excuse(workload, excuse, names if required else whole)
+            alike = [each for each in nodes if excuses[each] == excuse]
+            names = ", ".join(each.display_name for each in alike)
+            self._leave_out(workload, situations[alike[0]], names if required else whole)
         if not required:
             return None
         requests = requests_by_operation(self.oplog.history, workload)
@@ -185,7 +197,7 @@ class LastingErrors:
             own = {n: [o for o in e if _is_at(o.node, required)] for n, e in requests.items()}
             requests = {name: each for name, each in own.items() if each}
         return LoadEnding(
-            workload, self.exemptions.healings.of(cluster), required, requests, is_part
+            workload, self.circumstances.healings.of(cluster), required, requests, is_part
         )
 
     def _suspects(self, ending: LoadEnding) -> Iterator[Suspect]:
@@ -235,152 +247,152 @@ class LastingErrors:
         )
 
     def _is_excused(self, suspect: Suspect, ending: LoadEnding, *, others_work: bool) -> bool:
-        if excuse := self._excuse_of(suspect, ending, others_work=others_work):
-            self.excuse_operation(suspect, excuse)
-        return excuse is not None
+        seen = self._situation_of(suspect, ending, others_work=others_work)
+        if exemption(seen):
+            self.leave_out_operation(suspect, seen)
+            return True
+        if others_work and seen.depends_on_state and not seen.is_read_only:
+            suspect.may_be_refused = not self.circumstances.extends_loads
+        return False
 
-    def _excuse_of(
+    def _situation_of(
         self, suspect: Suspect, ending: LoadEnding, *, others_work: bool
-    ) -> Excuse | None:
+    ) -> SuspectOperation:
         client, name = suspect.workload.client, suspect.operation
-        if not (suspect.is_of_key or suspect.has_worked or ending.is_untried(suspect)):
-            return Excuse(table.NEVER_WORKED)
-        if claim := self.exemptions.of_measures(suspect.workload, name):
-            return claim
-        if ending.finds_nothing(suspect):
-            return Excuse(table.FINDS_NOTHING)
-        if deposed := self._deposed(ending):
-            return Excuse(table.FOLLOWER, node=deposed.display_name)
-        if not others_work or is_read_only(client, name):
-            return None
-        if depends_on_state(client, name):
-            # Errors that were usual before the faults may be this service's way to refuse.
-            if may_block(client, name) or suspect.tolerance.errors:
-                return Excuse(table.DEPENDS_ON_STATE)
-            suspect.may_be_refused = not self.exemptions.extends_loads
-        return self.exemptions.of_changes(suspect.nodes)
+        may_work = suspect.is_of_key or suspect.has_worked or ending.is_untried(suspect)
+        return SuspectOperation(
+            has_always_failed=not may_work,
+            measured=self.circumstances.of_measures(suspect.workload, name),
+            finds_nothing=ending.finds_nothing(suspect),
+            deposed=self._deposed(ending),
+            others_work=others_work,
+            is_read_only=is_read_only(client, name),
+            depends_on_state=depends_on_state(client, name),
+            may_block=may_block(client, name),
+            had_errors=bool(suspect.tolerance.errors),
+            upstream=self.circumstances.of_nodes(suspect.nodes, self.circumstances.of_loads),
+        )
 
-    def _deposed(self, ending: LoadEnding) -> ClusterNode | None:
-        """Return a node that a workload has chosen, and whose role a failover has changed."""
+    def _deposed(self, ending: LoadEnding) -> str:
+        """Name a node that a workload has chosen, and whose role a failover has changed."""
         nodes, since = ending.nodes, ending.healing.first_fault
         if ending.workload.nodes is None or any(each.last_role == "leader" for each in nodes):
-            return None
+            return ""
         followers = (each for each in nodes if "leader" in each.service.roles)
-        return next((e for e in followers if e.changes.get("role", 0.0) >= since), None)
+        return next((e.display_name for e in followers if e.changes.get("role", 0.0) >= since), "")
 
-    def excuse_operation(self, suspect: Suspect, excuse: Excuse) -> None:
+    def leave_out_operation(self, suspect: Suspect, situation: Situation) -> None:
         subject = messages.subject_of(suspect.workload.on.name, [suspect.operation])
-        self._excuse(suspect.workload, excuse, subject, suspect.operation)
+        self._leave_out(suspect.workload, situation, subject, suspect.operation)
 
-    def _excuse(
-        self, workload: Workload, excuse: Excuse, subject: str, operation: str | None = None
+    def _leave_out(
+        self, workload: Workload, situation: Situation, subject: str, operation: str | None = None
     ) -> None:
-        if excuse.exemption in _KNOWN_TO_THE_DECLARED_RUN:
-            self.recorder.notes.outages[workload.name, operation] = excuse.used_for(subject)
+        if excuse := excuse_for_stress_run(situation, subject):
+            self.recorder.notes.outages[workload.name, operation] = excuse
         if not self.recorder.has_failed:
-            self.exemptions.announce(excuse, subject)
+            self.circumstances.leave_unchecked(situation, subject)
 
-    # --- the verdict ---
+    # --- the outages that last ---
 
-    def record(self, suspect: Suspect, verdict: Verdict) -> None:
-        verdict.data[UNRECOVERED] = [suspect.workload.name, suspect.operation]
+    def record(self, suspect: Suspect, seen: Unserved) -> None:
+        seen.data[UNRECOVERED] = [suspect.workload.name, suspect.operation]
         self.recorder.notes.given_up.add(suspect.workload.name)
-        self.recorder.record_implicit(messages.TEXT, verdict, Concern.LIVENESS)
+        self.circumstances.record(seen)
 
-    def weighed(
-        self, failure: Verdict, outage: Outage, outages: Sequence[Outage], since: float
-    ) -> Verdict:
-        """Return the failure for one of a workload's outages, with what else may explain it."""
+    def with_replies(
+        self, seen: Unserved, outage: Outage, outages: Sequence[Outage], since: float
+    ) -> Unserved:
+        """Add to one of a workload's outages what else than the service may explain it."""
         if silent := [node.display_name for each in outages for node in each.silent]:
-            failure.data[SILENT_NODES] = list(dict.fromkeys(silent))
+            seen.data[SILENT_NODES] = list(dict.fromkeys(silent))
         if outage.refusal:
-            self.note_refusals(failure, outages)
-        if outage.reply.reply_class is ReplyClass.NOT_SENT and not self.exemptions.extends_loads:
-            return messages.doubted(failure, "that request never reached the service")
-        return self._unless_starved(failure, since) if outage.answer is Answer.SILENCE else failure
+            self.note_refusals(seen, outages)
+        is_unsent = outage.reply.reply_class is ReplyClass.NOT_SENT
+        return replace(
+            seen,
+            is_unsent=is_unsent and not self.circumstances.extends_loads,
+            is_silent=outage.answer is Answer.SILENCE,
+            host_delay=self.probes.retries.overload.explain_delay(since),
+        )
 
-    def note_refusals(self, failure: Verdict, outages: Sequence[Outage]) -> None:
+    def note_refusals(self, seen: Unserved, outages: Sequence[Outage]) -> None:
         """Leave it to a comparison run whether the load alone causes some refusals."""
         for each in outages:
             requests, probes = self.requests_like(each.suspect), each.suspect.served_probes
             has_worked = any(is_served(each.suspect.workload, o) for o in requests)
-            if each.refusal and has_worked and not self.exemptions.of_outage(each):
-                failure.data[IS_REFUSAL] = True
+            if each.refusal and has_worked and not exemption(self.circumstances.of_outage(each)):
+                seen.data[IS_REFUSAL] = True
                 self.recorder.notes.refused.append(RefusedLoad(each.refusal, requests, probes))
 
     def requests_like(self, suspect: Suspect) -> list[Operation]:
         """Return all requests of a suspect's operation, for any key and node."""
         return requests_by_operation(self.oplog.history, suspect.workload)[suspect.operation]
 
-    def _unless_starved(self, failure: Verdict, since: float) -> Verdict:
-        delay = self.probes.retries.overload.explain_delay(since)
-        return messages.doubted(failure, delay) if delay else failure
-
-    def _verdict(self, ending: LoadEnding, outages: Sequence[Outage]) -> _Finding | None:
-        absent, blocks = self.exemptions.absent, self.exemptions.phases.blocks
+    def _lasting(self, ending: LoadEnding, outages: Sequence[Outage]) -> _Finding | None:
+        """Return the first outage that is not exempt."""
+        absent, blocks = self.circumstances.absent, self.circumstances.phases.blocks
         since = max(e.end for e in blocks if e.driven) if absent else ending.healing.healed_at
         seconds = self.probes.retries.now() - since
         for outage in sorted(outages, key=lambda e: (ending.is_untried(e.suspect), e.doubts)):
             suspect, is_untried = outage.suspect, ending.is_untried(outage.suspect)
-            if excuse := self._excuse_after_probes(outage, ending):
-                self.excuse_operation(suspect, excuse)
+            if exemption(reply := self._reply_of(outage, ending)):
+                self.leave_out_operation(suspect, reply)
                 continue
             if absent:
                 measured = messages.still_failing_without(outage, absent, seconds)
             else:
                 measured = messages.still_failing(outage, seconds, since)
-            if is_untried:
-                # The declared run may send it earlier than the clumps of a stress run.
-                self.recorder.notes.is_partial = True
-                verdict = messages.never_tried(measured)
-            else:
-                verdict = self._failure(measured, [each.suspect for each in outages])
-            return suspect, self.weighed(verdict, outage, outages, since)
+            # The declared run may send it earlier than the clumps of a stress run.
+            self.recorder.notes.is_partial |= is_untried
+            advice = self._advice([each.suspect for each in outages])
+            seen = Unserved(measured, advice, is_untried=is_untried)
+            return suspect, self.with_replies(seen, outage, outages, since)
         return None
 
-    def _excuse_after_probes(self, outage: Outage, ending: LoadEnding) -> Excuse | None:
-        if ending.is_untried(outage.suspect) and outage.is_refusal and not outage.may_lack_session:
-            return Excuse(table.NEVER_WORKED)
-        if outage.is_due_to_state:
-            return Excuse(table.DEPENDS_ON_STATE)
+    def _reply_of(self, outage: Outage, ending: LoadEnding) -> ProbeReply:
         # A node that the last heal has started reports its new role only later.
-        if deposed := self._deposed(ending):
-            return Excuse(table.FOLLOWER, node=deposed.display_name)
-        if ending.has_new_role(outage.suspect):
-            return Excuse(table.FOLLOWER, node=outage.node.display_name)
-        return self.exemptions.of_outage(outage)
+        in_new_role = outage.node.display_name if ending.has_new_role(outage.suspect) else ""
+        return replace(
+            self.circumstances.of_outage(outage),
+            is_untried=ending.is_untried(outage.suspect),
+            is_due_to_state=outage.is_due_to_state,
+            deposed=self._deposed(ending) or in_new_role,
+        )
 
     def _before_restarts(self, ending: LoadEnding) -> _Finding | None:
-        """Judge the outages that a later restart has ended. Such a restart is no recovery."""
-        if self.exemptions.minority:
+        """Return an outage that a later restart has ended. Such a restart is no recovery."""
+        if self.circumstances.minority:
             return None
-        retries, workload, excuses = self.probes.retries, ending.workload, []
-        for suspect in ending.operations():
-            if not suspect.has_worked or self._excuse_of(suspect, ending, others_work=True):
+        retries, workload, exempt = self.probes.retries, ending.workload, []
+        for suspect in (each for each in ending.operations() if each.has_worked):
+            if exemption(self._situation_of(suspect, ending, others_work=True)):
                 continue
             for outage in unfinished_outages(suspect, ending.healing):
-                patience = Patience(retries.overload, outage.healed_at, retries.default.seconds)
-                excuse = caused_by(table.RESTARTED, outage.restart)
-                if patience.is_over(outage.last.invoked):
-                    measured = (
-                        f"{outage.last.invoked - outage.healed_at:.0f} s after a fault, "
-                        f"`{suspect.operation}` still ended with {outage.last.error}; it worked "
-                        f"again only after {excuse.line} had restarted {excuse.node}"
-                    )
-                    failure = self._failure(measured, [])
-                    if outage.has_errors:
-                        return suspect, failure
-                    return suspect, self._unless_starved(failure, outage.healed_at)
-                excuses.append(excuse)
-        for excuse in excuses[:1]:
-            self._excuse(workload, excuse, f"{workload.on.name} from an earlier fault")
+                healed, last = outage.healed_at, outage.last
+                patience = Patience(retries.overload, healed, retries.default.seconds)
+                restart = later_restart(outage.restart, is_overdue=patience.is_over(last.invoked))
+                if exemption(restart):
+                    exempt.append(restart)
+                    continue
+                measured = (
+                    f"{last.invoked - healed:.0f} s after a fault, "
+                    f"`{suspect.operation}` still ended with {last.error}; it worked "
+                    f"again only after {restart.restart} had restarted {restart.nodes}"
+                )
+                delay = retries.overload.explain_delay(healed)
+                return suspect, Unserved(
+                    measured, self._advice([]), is_silent=not outage.has_errors, host_delay=delay
+                )
+        for restart in exempt[:1]:
+            self._leave_out(workload, restart, f"{workload.on.name} from an earlier fault")
         return None
 
-    def _failure(self, measured: str, broken: Sequence[Suspect]) -> Verdict:
-        if self.exemptions.extends_loads or self.exemptions.config.strategy.quotes_logs:
-            return messages.outage_with_logs(measured, self.exemptions.healings.topology.nodes())
-        window = "during faults" if self.exemptions.minority else "after heal"
-        return messages.lasting_error(measured, broken, window)
+    def _advice(self, broken: Sequence[Suspect]) -> tuple[str, ...]:
+        if self.circumstances.extends_loads or self.circumstances.config.strategy.quotes_logs:
+            return messages.ends_of_logs(self.circumstances.healings.topology.nodes())
+        window = "during faults" if self.circumstances.minority else "after heal"
+        return messages.how_to_expect(broken, window)
 
 
 def _is_at(name: str | None, nodes: Sequence[ClusterNode]) -> bool:

@@ -15,11 +15,14 @@ from planc_runtime.engine.calls.source_reader import SourceReader
 from planc_runtime.engine.clients.answers import Answer
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.overload.patience import Patience, recovery_bound
+from planc_runtime.engine.record.recovery import (
+    SILENT_NODES,
+    Unserved,
+)
 from planc_runtime.engine.recovery import messages
-from planc_runtime.engine.recovery.exemptions import Exemptions
-from planc_runtime.engine.recovery.healing import Healing
+from planc_runtime.engine.recovery.circumstances import Circumstances
+from planc_runtime.engine.recovery.healing import Healing, WaitReady, wait_for_nodes
 from planc_runtime.engine.recovery.lasting_errors import LastingErrors
-from planc_runtime.engine.recovery.readiness import WaitReady, wait_for_nodes
 from planc_runtime.engine.recovery.suspects import (
     LoadEnding,
     Suspect,
@@ -31,12 +34,10 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.retries import Retries, Schedule
-from planc_runtime.engine.state.run_notes import SILENT_NODES
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.history.operation_kinds import count_requests
-from planc_runtime.history.verdict import Concern, Verdict
 from planc_runtime.plan.entities import Workload
 from planc_vocabulary.additions import Added
 from planc_vocabulary.recovery_exemptions import Checked
@@ -83,7 +84,7 @@ class LoadExtension:
     recorder: Recorder
     oplog: OperationLog
     phases: RunPhases
-    exemptions: Exemptions
+    circumstances: Circumstances
     retries: Retries
     wait_ready: WaitReady
     blocks: BlockRunner
@@ -92,8 +93,8 @@ class LoadExtension:
 
     async def check(self, demand: Demand) -> None:
         """Repeat the requests that do not work since the faults, and record if one stays so."""
-        healings, now = self.exemptions.healings, self.retries.now
-        if not (self.exemptions.extends_loads and healings.applied) or self.recorder.has_failed:
+        healings, now = self.circumstances.healings, self.retries.now
+        if not (self.circumstances.extends_loads and healings.applied) or self.recorder.has_failed:
             return
         broken = self._broken(demand)
         if not (broken or self._failing_queries(demand)):
@@ -101,12 +102,12 @@ class LoadExtension:
         heals = (self._healed_at(healings.of(each.workload.on.name)) for each in broken)
         healed, began = max(heals, default=self._healed_at(Healing(healings.applied, True))), now()
         await wait_for_nodes(healings.topology, self.wait_ready)
-        if verdict := await self._extend(demand, healed, began):
+        if outage := await self._extend(demand, healed, began):
             if not demand.judges_ending:
-                await self._note_refusals(verdict, demand)
-            self.recorder.record_implicit(messages.TEXT, verdict, Concern.LIVENESS)
+                await self._note_refusals(outage, demand)
+            self.circumstances.record(outage)
 
-    async def _note_refusals(self, failure: Verdict, demand: Demand) -> None:
+    async def _note_refusals(self, seen: Unserved, demand: Demand) -> None:
         """A history has no statuses, so a probe tells whether all that is left are refusals."""
         probes, broken = self.errors.probes, self._broken(demand)
         if self._failing_queries(demand) or any(Answer.SILENCE in e.answers for e in broken):
@@ -116,12 +117,12 @@ class LoadExtension:
         suspects = [replace(each, nodes=probes.sender.nodes(each.workload)) for each in whole]
         outages = await probes.outages(suspects, Schedule(0.0))
         if all(each.refusal for each in outages):
-            self.errors.note_refusals(failure, outages)
+            self.errors.note_refusals(seen, outages)
 
-    async def _extend(self, demand: Demand, healed: float, began: float) -> Verdict | None:
-        """Return the verdict on the first problem that outlasts the bound of its own nodes."""
-        healings, retries = self.exemptions.healings, self.retries
-        ready, overdue = retries.now(), list[Verdict]()
+    async def _extend(self, demand: Demand, healed: float, began: float) -> Unserved | None:
+        """Return the first problem that outlasts the bound of its own nodes."""
+        healings, retries = self.circumstances.healings, self.retries
+        ready, overdue = retries.now(), list[Unserved]()
 
         def seconds_left(nodes: Collection[ClusterNode], heal: float) -> float:
             return max(_SHORTEST, recovery_bound(healings.size_of(nodes)) - (began - heal))
@@ -134,33 +135,33 @@ class LoadExtension:
                 heal = self._healed_at(Healing(faults or healings.applied, bool(faults)))
                 patience = Patience(retries.overload, ready, seconds_left(nodes, heal))
                 if not overdue and patience.is_over(sent):
-                    overdue.append(self._verdict(problem, heal))
+                    overdue.append(self._unserved(problem, heal))
             return problems
 
         longest = Schedule(seconds_left(healings.topology.nodes(), healed), _PAUSE, _PAUSE)
         lasting = await retries.lasting(attempt, longest, is_final=lambda _: overdue)
         if overdue and not self.recorder.has_failed:
             return overdue[0]
-        return self._verdict(lasting[0], healed) if lasting else None
+        return self._unserved(lasting[0], healed) if lasting else None
 
-    def _verdict(self, problem: _Problem, healed: float) -> Verdict:
-        nodes = self.exemptions.healings.topology.nodes()
+    def _unserved(self, problem: _Problem, healed: float) -> Unserved:
+        nodes = self.circumstances.healings.topology.nodes()
         seconds = self.retries.now() - healed
         measured = f"{seconds:.0f} s after the last fault, {problem.description}"
-        verdict = messages.outage_with_logs(measured, nodes)
+        seen = Unserved(measured, messages.ends_of_logs(nodes))
         asked = [each for each in nodes if each.cluster in problem.clusters]
         if suspect := problem.suspect:
             last = [each for each in asked if each.received(suspect.requests[-1])]
-            verdict.data[NODE] = next((each.display_name for each in last), "")
-            verdict.data[OPERATION] = suspect.operation
+            seen.data[NODE] = next((each.display_name for each in last), "")
+            seen.data[OPERATION] = suspect.operation
             asked = last or asked
         if problem.is_silent:
-            verdict.data[SILENT_NODES] = [each.display_name for each in asked]
-        return verdict
+            seen.data[SILENT_NODES] = [each.display_name for each in asked]
+        return seen
 
     def seconds_taken(self, waited_until: float) -> float:
         """Return the time from the last heal until requests stopped failing and the checks held."""
-        healed = self._healed_at(Healing(self.exemptions.healings.applied, True))
+        healed = self._healed_at(Healing(self.circumstances.healings.applied, True))
         loads = {each.name: each for each in self.phases.workloads}
         later = [o for o in self.oplog.history if o.workload in loads and o.invoked >= healed]
         errors = (o.invoked for o in later if not is_served(loads[o.workload], o))
@@ -192,7 +193,7 @@ class LoadExtension:
             for each in self._broken(demand)
             if each.requests[-1].invoked >= self._healed_at(self._healing_of(each))
         ]
-        everywhere = self.exemptions.healings.topology.clusters
+        everywhere = self.circumstances.healings.topology.clusters
         queries = (self.sources.failing[each] for each in self._failing_queries(demand))
         errors += [
             _Problem(each.reason, each.clusters or everywhere, None, each.is_silent)
@@ -225,7 +226,7 @@ class LoadExtension:
         return any(each.operation == suspect.operation and each.ends_badly for each in operations)
 
     def _healing_of(self, suspect: Suspect) -> Healing:
-        return self.exemptions.healings.of(suspect.workload.on.name)
+        return self.circumstances.healings.of(suspect.workload.on.name)
 
     def _required(self, demand: Demand) -> Sequence[Workload]:
         wanted = (e for e in dict.fromkeys(self.phases.workloads) if e.name not in demand.ignored)
@@ -233,15 +234,14 @@ class LoadExtension:
 
     def _reaches_server(self, workload: Workload) -> bool:
         """A follower may refuse every request, so only probes, which try each node, can judge."""
-        nodes = self.exemptions.healings.topology.nodes_of(workload.on.name)
+        nodes = self.circumstances.healings.topology.nodes_of(workload.on.name)
         has_leader = len(nodes) > 1 and any("leader" in each.service.roles for each in nodes)
         return not has_leader or (workload.client.route == "leader" and workload.nodes is None)
 
     def _is_excused(self, cluster: str) -> bool:
-        nodes = self.exemptions.healings.topology.nodes_of(cluster)
-        if excuse := self.exemptions.of_nodes(nodes, Checked.EXTENDED_LOAD, with_workers=True):
-            self.exemptions.announce(excuse, cluster)
-        return excuse is not None
+        nodes = self.circumstances.healings.topology.nodes_of(cluster)
+        upstream = self.circumstances.of_nodes(nodes, Checked.EXTENDED_LOAD, with_workers=True)
+        return self.circumstances.skips(upstream, cluster)
 
     def _failing_queries(self, demand: Demand) -> list[str]:
         return [
@@ -252,7 +252,8 @@ class LoadExtension:
             or (failing.is_silent and demand.judges_silence)
             if not any(
                 map(
-                    self._is_excused, failing.clusters or self.exemptions.healings.topology.clusters
+                    self._is_excused,
+                    failing.clusters or self.circumstances.healings.topology.clusters,
                 )
             )
         ]

@@ -15,8 +15,9 @@ from dataclasses import dataclass, replace
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.clients.answers import Answer
+from planc_runtime.engine.judge.exemptions import exemption
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.recovery.exemptions import Minority, is_program
+from planc_runtime.engine.recovery.circumstances import Minority, is_program
 from planc_runtime.engine.recovery.healing import has_exited
 from planc_runtime.engine.recovery.lasting_errors import LastingErrors
 from planc_runtime.engine.recovery.suspects import answers_to, is_served, requests_by_operation
@@ -45,12 +46,12 @@ class Minorities:
                 await self._check_without(minority, workloads)
             errors = self._errors(replace(minority, is_away=False))
             exempt = [each for each in self._unjudged(workloads) if self._is_exempt(each)]
-            await errors.judge(errors.total_outages(exempt))
+            await errors.probe(errors.total_outages(exempt))
 
     def _is_exempt(self, workload: Workload) -> bool:
         """Return whether the stricter check of lasting errors leaves out all of its nodes."""
         nodes = self.errors.probes.sender.nodes(workload)
-        return all(self.errors.exemptions.of_load(workload, each) for each in nodes)
+        return all(exemption(self.errors.circumstances.of_load(workload, each)) for each in nodes)
 
     async def _check_without(self, minority: Minority, workloads: Sequence[Workload]) -> None:
         errors = self._errors(minority)
@@ -59,10 +60,12 @@ class Minorities:
         errors.recorder.notes.judged_by_majority |= {each.workload.name for each in found}
         if any(found.values()) and not errors.recorder.is_decided:
             async with _removed(minority):
-                await errors.judge(found)
+                await errors.probe(found)
 
     def _errors(self, minority: Minority) -> LastingErrors:
-        return replace(self.errors, exemptions=replace(self.errors.exemptions, minority=minority))
+        return replace(
+            self.errors, circumstances=replace(self.errors.circumstances, minority=minority)
+        )
 
     def _unjudged(self, workloads: Sequence[Workload]) -> list[Workload]:
         judged = self.errors.recorder.notes.judged_by_majority
@@ -70,11 +73,11 @@ class Minorities:
 
     def _found(self) -> Iterator[tuple[Minority, list[Workload]]]:
         """Yield each minority that was away when the last load ended, with its cluster's loads."""
-        exemptions = self.errors.exemptions
-        workloads = list(dict.fromkeys(exemptions.phases.workloads))
-        removals = [each for each in exemptions.unhealed if each.kind in REMOVING]
+        circumstances = self.errors.circumstances
+        workloads = list(dict.fromkeys(circumstances.phases.workloads))
+        removals = [each for each in circumstances.unhealed if each.kind in REMOVING]
         for cluster in dict.fromkeys(each.on.name for each in workloads):
-            nodes = [e for e in exemptions.healings.topology.nodes_of(cluster) if e.starts]
+            nodes = [e for e in circumstances.healings.topology.nodes_of(cluster) if e.starts]
             faults = [f for f in removals if f.nodes and all(e in nodes for e in f.nodes)]
             away = [e for e in nodes if has_exited(e) or any(e in f.nodes for f in faults)]
             if away and all(2 * len(_peers(e, away)) < len(_peers(e, nodes)) for e in away):
@@ -93,11 +96,15 @@ class Minorities:
             return False
         if not all("leader" in each.service.roles for each in minority.nodes):
             return False
-        exemptions = self.errors.exemptions
-        nodes = _peers(minority.nodes[0], exemptions.healings.topology.nodes_of(workload.on.name))
+        circumstances = self.errors.circumstances
+        nodes = _peers(
+            minority.nodes[0], circumstances.healings.topology.nodes_of(workload.on.name)
+        )
         rest = [each for each in nodes if each.starts and each not in minority.nodes]
         leaders = [each for each in rest if each.last_role == "leader"]
-        since = max((e.record.start for e in minority.faults), default=exemptions.phases.ready_at)
+        since = max(
+            (e.record.start for e in minority.faults), default=circumstances.phases.ready_at
+        )
         # Each shard may have a leader of its own.
         is_led = len(leaders) == 1 if leaders else any(_has_voted(e, since) for e in rest)
         is_reachable = {*(leaders or rest)} <= {*self.errors.probes.sender.nodes(workload)}

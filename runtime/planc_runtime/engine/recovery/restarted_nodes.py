@@ -12,8 +12,8 @@ from planc_runtime.engine.clients.answers import is_read_only, may_block
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.patience import PATIENCE
+from planc_runtime.engine.recovery.healing import WaitReady
 from planc_runtime.engine.recovery.probes import Probes
-from planc_runtime.engine.recovery.readiness import WaitReady
 from planc_runtime.engine.recovery.suspects import Suspect, is_served, requests_by_operation
 from planc_runtime.engine.recovery.tolerance import FEWEST, Tolerance
 from planc_runtime.engine.state.operation_log import OperationLog

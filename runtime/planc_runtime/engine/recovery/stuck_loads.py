@@ -8,15 +8,18 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from planc_runtime.engine.judge.exemptions import excuse_for_stress_run, exemption
+from planc_runtime.engine.record.recovery import (
+    Unserved,
+    Untestable,
+)
 from planc_runtime.engine.recovery import messages
-from planc_runtime.engine.recovery.exemptions import Excuse
 from planc_runtime.engine.recovery.lasting_errors import LastingErrors
 from planc_runtime.engine.recovery.probes import Outage
 from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, requests_by_operation
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Workload
 from planc_vocabulary.implied_checks import NOT_STUCK, Has
-from planc_vocabulary.recovery_exemptions import NEVER_WORKED
 from planc_vocabulary.scenario_runs import Run
 
 
@@ -31,9 +34,8 @@ class StuckLoads:
         if not NOT_STUCK.applies(Has.STRESS.given(recorder.summary.run is Run.STRESS)):
             for each in suspects:
                 subject = messages.subject_of(each.workload.on.name, [each.operation])
-                recorder.notes.outages.setdefault(
-                    (each.workload.name, each.operation), Excuse(NEVER_WORKED).used_for(subject)
-                )
+                if excuse := excuse_for_stress_run(Untestable("fails without a fault"), subject):
+                    recorder.notes.outages.setdefault((each.workload.name, each.operation), excuse)
             return
         if recorder.has_failed:
             return
@@ -43,22 +45,25 @@ class StuckLoads:
             own = [each for each in outages if each.suspect.workload is workload]
             if outage := min(own, key=lambda each: each.doubts, default=None):
                 recorder.notes.is_partial = True
-                verdict = messages.stuck(outage, probes.retries.now() - began)
-                self.errors.record(outage.suspect, self.errors.weighed(verdict, outage, own, began))
+                measured = messages.stuck(outage, probes.retries.now() - began)
+                seen = Unserved(measured, is_after_fault=False)
+                seen = self.errors.with_replies(seen, outage, own, began)
+                self.errors.record(outage.suspect, seen)
 
     def _suspects(self, workload: Workload) -> list[Suspect]:
-        exemptions = self.errors.exemptions
-        blocks = exemptions.phases.blocks
+        circumstances = self.errors.circumstances
+        blocks = circumstances.phases.blocks
         loads = [each for block in blocks for each in block.loads if each.name == workload.name]
         is_busy = any(each.turned_away for each in loads)
         if not (is_busy or any(each.outcomes[Outcome.OK] < each.sent for each in loads)):
             return []
         nodes = self.errors.probes.sender.running_nodes(workload)
         requests = requests_by_operation(self.errors.oplog.history, workload)
-        ending = LoadEnding(workload, exemptions.healings.of(workload.on.name), nodes, requests)
+        ending = LoadEnding(workload, circumstances.healings.of(workload.on.name), nodes, requests)
         return list(ending.stopped(is_busy=is_busy))
 
     def _counts(self, outage: Outage) -> bool:
-        if excuse := self.errors.exemptions.of_outage(outage, is_after_fault=False):
-            self.errors.excuse_operation(outage.suspect, excuse)
-        return not (excuse or outage.may_be_of_request(self.errors.requests_like(outage.suspect)))
+        if exemption(reply := self.errors.circumstances.of_outage(outage, is_after_fault=False)):
+            self.errors.leave_out_operation(outage.suspect, reply)
+            return False
+        return not outage.may_be_of_request(self.errors.requests_like(outage.suspect))

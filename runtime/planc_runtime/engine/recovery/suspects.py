@@ -5,6 +5,7 @@ The history only raises the suspicion. Further requests tell a slow recovery fro
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
@@ -29,9 +30,11 @@ from planc_runtime.engine.recovery.tolerance import (
     Tolerance,
     tolerance_after,
 )
+from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import REQUEST, kind_of
+from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.entities import Workload
@@ -305,3 +308,30 @@ class LoadEnding:
     def _before(self, requests: Sequence[Operation]) -> list[Operation]:
         first = self.healing.first_fault
         return [each for each in requests if each.completed is not None and each.completed < first]
+
+
+@dataclass(frozen=True, slots=True)
+class UnfinishedOutage:
+    """An outage that outlasted its fault, and that only a later restart may have ended."""
+
+    restart: ActiveFault
+    healed_at: float
+    """The heal of the faults before the restart."""
+    last: Operation
+    """The last request before the restart."""
+    has_errors: bool
+    """False if the service was only silent."""
+
+
+def unfinished_outages(suspect: Suspect, healing: Healing) -> Iterator[UnfinishedOutage]:
+    """Yield each restart before which the last requests since the heal got no service."""
+    requests = suspect.requests
+    for healed, restart in healing.later_restarts():
+        start = restart.record.start
+        first, end = (bisect_left(requests, e, key=lambda o: o.invoked) for e in (healed, start))
+        ended = [o for o in requests[first:end] if o.completed is not None and o.completed < start]
+        answers = answers_to(suspect.workload, ended[-MOST:])
+        if len(answers) < FEWEST or Answer.SERVED in answers:
+            continue
+        if ended[-1].invoked > healed + SETTLE and suspect.tolerance.errors < MOST // 2:
+            yield UnfinishedOutage(restart, healed, ended[-1], Answer.ERROR in answers)

@@ -14,14 +14,8 @@ from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.story import Story
 from planc_runtime.results.summary import FaultSummary
 from planc_runtime.results.verdict_rule import Ending
-from planc_vocabulary.excuses import Excused
+from planc_vocabulary.result_kinds import Excused
 
-IS_REFUSAL = "is_refusal"
-"""The entry of a verdict's data which says that a comparison run may explain its outage."""
-SILENT_NODES = "silent_nodes"
-"""The entry of a verdict's data with the display names of the nodes that gave no answer."""
-UNRECOVERED = "unrecovered"
-"""The entry of a verdict's data with the workload and the operation that do not work again."""
 UNMEASURED = "its measures were not judged, because the scenario had only its stress run"
 """The doubt about a titled part that a declared run removes."""
 

@@ -14,11 +14,11 @@ from enum import Enum, auto
 
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.overload.patience import PROMPT, Patience
+from planc_runtime.engine.record.entries import LateWait
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_vocabulary.excuses import LATE_WAIT
 
 _LAST_ATTEMPT = 30.0
 """Seconds for the attempt that is in flight when the longest extension ends."""
@@ -80,11 +80,7 @@ class WaitExtender:
 
     def mention(self, subject: str, bound: float, extension: Extension) -> None:
         """Record that the scenario went on after a wait that ended only in its extension."""
-        self.recorder.excuse(
-            LATE_WAIT.used(
-                1, subject=subject, seconds=extension.elapsed, bound=bound, cause=extension.cause
-            )
-        )
+        self.recorder.docket.append(LateWait(subject, bound, extension.elapsed, extension.cause))
 
     async def _repeat(
         self, attempt: Callable[[], Awaitable[Evidence]], patience: Patience, pause: float

@@ -7,8 +7,9 @@ from dataclasses import dataclass, replace
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.judge.exposure import OVERLAPS, UNASKED_SIDE
 from planc_runtime.engine.record.claims import Strength
+from planc_runtime.engine.record.recovery import UNRECOVERED
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.state.run_notes import UNRECOVERED, RunNotes
+from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import (
     ExpectationSummary,

@@ -7,7 +7,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from planc_runtime.engine.judge.exposure import OVERLAPS
-from planc_runtime.engine.state.run_notes import UNMEASURED, UNRECOVERED, RunNotes
+from planc_runtime.engine.record.recovery import UNRECOVERED
+from planc_runtime.engine.state.run_notes import UNMEASURED, RunNotes
 from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.engine.summary.verdict_text import explain_results
 from planc_runtime.history.verdict import Result
@@ -20,8 +21,8 @@ from planc_runtime.results.summary import (
     ScenarioVerdict,
 )
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, is_judged, set_verdict
-from planc_vocabulary.excuses import OVERRULED_STRESS, STRESS_ERRORS, Excused
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.excuses import OVERRULED_STRESS, STRESS_ERRORS
+from planc_vocabulary.result_kinds import Excused, ResultKind
 from planc_vocabulary.scenario_runs import Run
 
 _SEVERITY = (Result.PASSED, Result.INCONCLUSIVE, Result.XFAILED, Result.FAILED).index

@@ -20,7 +20,7 @@ from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.nodes.start_report import describe_early_exit
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.record.claims import Strength
-from planc_runtime.engine.record.entries import Closed, ObservedExit, Stopped
+from planc_runtime.engine.record.entries import Closed, Stopped
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.clerk import Clerk, lag_p99
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -126,12 +126,7 @@ class ScenarioOutcome:
         notes, line_of = self.recorder.notes, self.recorder.line_of
         of_faults = dict.fromkeys(each.record.line for each in self.faults.all)
         return Closed(
-            exits=tuple(
-                ObservedExit(
-                    e.node, e.at, e.cause, e.symptom, e.description, str(e.log), (*e.last,)
-                )
-                for e in self.exits.all
-            ),
+            exits=tuple(each.observed() for each in self.exits.all),
             served_calls=self.clerk.served_calls() if self.phases.workloads else (),
             omissions=tuple(
                 Reason(kind=ResultKind.NOT_EXECUTED, line=line_of(each.location), text=each.reason)
@@ -322,12 +317,10 @@ class ScenarioOutcome:
         for workload in dict.fromkeys(self.phases.workloads):
             summary.remarks += status_remarks(workload, self.oplog.history.operations)
             summary.remarks += failed_commands(workload, self.oplog.history.operations)
-        for each in (
-            *self.absent_keys.excuses(),
-            *self.second_logins.excuses(),
-            *self.exits.excuses,
-        ):
-            self.recorder.excuse(each)
+        for answers in self.absent_keys.passed_over():
+            self.recorder.docket.append(answers)
+        for sessions in self.second_logins.rejected_sessions():
+            self.recorder.docket.append(sessions)
         self.recorder.docket.append(self.recorder.notes.comparable())
         self.summarize()
         summary.remarks += self.second_logins.remarks(had_faults=bool(summary.faults))

@@ -1,8 +1,4 @@
-"""Verdict on automatic restarts: a remark for each restarted node, and a failure for a crash loop.
-
-A restart policy exists so that a program can exit while something that it needs is unavailable.
-Such exits are expected during start-up and around faults. Repeated exits at any other time are not.
-"""
+"""The watch over the nodes that a restart policy has started again, at the end of a run."""
 
 from __future__ import annotations
 
@@ -10,27 +6,21 @@ import math
 from dataclasses import dataclass
 
 from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
-from planc_runtime.engine.monitor.unexpected_exits import NodeExit, UnexpectedExits
+from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.restart_state import UNPROBED_START
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.record.claims import Heading
+from planc_runtime.engine.record.entries import Restarts
 from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
-from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.verdict_rule import Ending
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.implied_checks import NO_CRASH_LOOP, Has
-from planc_vocabulary.result_kinds import NODE, ResultKind
-
-LOOP = 3
-"""The number of exits that make a crash loop."""
-RECOVERY, MAX_RECOVERY = 10.0, 60.0
-"""Seconds after a fault in which other nodes may still be unavailable."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,81 +48,62 @@ class CrashLoops:
             await self.context.observed()
         for node in nodes:
             self.exits.check(node)
-            if node in self.supervisor.errors:
-                self._fail(node, self.supervisor.errors[node])
-            elif self._is_looping(node, ended):
-                count = len(self._exits_of(node))
-                self._fail(
-                    node, f"{node.display_name} exited {count} times, and no fault explains it"
-                )
-            if exits := self._exits_of(node):
+            if restarts := self._restarts(node, ended):
+                line = str(locate_scenario(self.config.declaration))
+                self.recorder.docket.sight(Heading(line, NO_CRASH_LOOP.name, leads=True), restarts)
                 times = "once" if node.restarts.total == 1 else f"{node.restarts.total} times"
                 summary.remarks.append(
                     f"{node.display_name} was restarted automatically {times}; "
-                    f"it last {exits[-1].description}"
+                    f"it last {restarts.last.description}"
                 )
 
     def _is_unsettled(self, node: ClusterNode, ended: float) -> bool:
-        if self._may_loop(node) or node in self.supervisor.errors or self._is_looping(node, ended):
+        # Imported late, because few services have a restart policy.
+        from planc_runtime.engine.judge.exits import MAX_RECOVERY, judge_restarts
+
+        if self._is_mortal(node) or node in self.supervisor.errors:
             return False
-        young = self.context.now() - node.restarts.since < node.restarts.settle_time
+        if (restarts := self._restarts(node, ended)) and judge_restarts(restarts):
+            return False
         if node.restarting:
             return True
+        now = self.context.now()
+        young = now - node.restarts.since < node.restarts.settle_time
         # Without the deadline, a node that exits in ever longer intervals could be watched forever.
-        return node.running and node.restarts.streak > 0 and young and self._in_time(ended)
+        in_time = now - ended < 2 * MAX_RECOVERY
+        return node.running and node.restarts.streak > 0 and young and in_time
 
-    def _in_time(self, ended: float) -> bool:
-        return self.context.now() - ended < 2 * MAX_RECOVERY
-
-    def _may_loop(self, node: ClusterNode) -> bool:
+    def _is_mortal(self, node: ClusterNode) -> bool:
         return node.service.mortal or self.config.declaration.mortal
 
-    def _is_looping(self, node: ClusterNode, ended: float) -> bool:
-        if self._may_loop(node):
-            return False
-        unexplained = [each for each in self._exits_of(node) if not self._explains(node, each.at)]
-        goes_on = node.restarts.streak >= LOOP and any(each.at >= ended for each in unexplained)
-        return goes_on or len(unexplained) >= LOOP
-
-    def _exits_of(self, node: ClusterNode) -> list[NodeExit]:
-        return [
-            each for each in self.exits.all if each.restarted and each.node == node.display_name
-        ]
-
-    def _explains(self, node: ClusterNode, at: float) -> bool:
-        """Return whether start-up or a fault explains an exit at this time."""
+    def _restarts(self, node: ClusterNode, ended: float) -> Restarts | None:
+        exits = [e for e in self.exits.all if e.restarted and e.node == node.display_name]
+        if not exits:
+            return None
         unprobed = self.topology.has_unprobed(besides=node)
-        if at <= self.topology.ready_at.get(node.cluster, math.inf) + UNPROBED_START * unprobed:
-            return True
-        if any(start <= at <= end + RECOVERY for start, end in self.recorder.notes.explorations):
-            return True
-        return any(
-            each.record.hold is not InjectionStatus.SKIPPED
-            and each.record.start <= at
-            and (each.record.end is None or at <= each.record.end + self._recovery(each, node))
+        explorations = ((start, end, 0.0) for start, end in self.recorder.notes.explorations)
+        faults = (
+            (each.record.start, each.record.end, self._start_of_others(each, node))
             for each in self.faults.all
+            if each.record.hold is not InjectionStatus.SKIPPED
+        )
+        return Restarts(
+            tuple(each.at for each in exits),
+            exits[-1].observed(),
+            self.supervisor.errors.get(node, ""),
+            self._is_mortal(node),
+            node.restarts.streak,
+            self.topology.ready_at.get(node.cluster, math.inf) + UNPROBED_START * unprobed,
+            ended,
+            (*explorations, *faults),
         )
 
-    def _recovery(self, fault: ActiveFault, node: ClusterNode) -> float:
-        """Return the recovery time of a fault, which covers the start of other nodes."""
-        deadlines = [
+    def _start_of_others(self, fault: ActiveFault, node: ClusterNode) -> float:
+        """Return the seconds in which the other nodes that a fault has restarted must be ready."""
+        deadlines = (
             number(each.service.ready.within, self.context.scope())
             for each in self.topology.nodes()
             if fault.kind in HEALED_BY_START and each in fault.nodes and each is not node
             if each.service.ready
-        ]
-        return min(max([RECOVERY, *deadlines]), MAX_RECOVERY)
-
-    def _fail(self, node: ClusterNode, measured: str) -> None:
-        last = self._exits_of(node)[-1]
-        verdict = Verdict(
-            Result.FAILED,
-            f"{measured}; it last {last.description}",
-            f"fewer than {LOOP} such exits, unless the scenario or service is `mortal`",
-            [f"the last lines of {last.log}:", *last.last],
-            {NODE: node.display_name},
-            ResultKind.CRASH_LOOP,
-            last.symptom,
         )
-        line = str(locate_scenario(self.config.declaration))
-        self.recorder.docket.observe(Heading(line, NO_CRASH_LOOP.name, leads=True), verdict)
+        return max(deadlines, default=0.0)

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from planc_runtime.engine.monitor.unexpected_exits import PROBE_GRACE_PERIOD
 from planc_runtime.engine.record.claims import Heading
+from planc_runtime.engine.record.entries import SidecarRestarts
 from planc_runtime.engine.scenario_config import locate_scenario
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.verdict import Concern, Result, Verdict
-from planc_runtime.interfaces.external_nodes import HandsBack, SidecarExits
+from planc_runtime.interfaces.external_nodes import HandsBack
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_vocabulary.implied_checks import HEALTHY_AFTERWARDS, NO_SIDECAR_LOOP, UNDISTURBED
@@ -20,17 +20,14 @@ async def check_hand_back(
 ) -> None:
     """Hand the clusters back, and record an expectation for each kind of problem."""
     state, line = await world.hand_back(), str(locate_scenario(declaration))
+    records = (each.record for each in faults.all)
+    periods = tuple((e.start, e.end) for e in records if e.hold is not InjectionStatus.SKIPPED)
     for each in state.sidecars:
-        recorder.remark(f"{each.sidecar} {each.description}")
-        if not declaration.mortal and _keeps_exiting(each, faults):
-            verdict = Verdict(
-                Result.FAILED,
-                f"{each.sidecar} {each.description}",
-                "it stays up outside of faults, unless the scenario is `mortal`",
-                ["the last lines of its log:", *each.last_lines],
-                kind=ResultKind.CRASH_LOOP,
-            )
-            recorder.docket.observe(Heading(line, NO_SIDECAR_LOOP.name, leads=True), verdict)
+        recorder.remark(account := f"{each.sidecar} {each.description}")
+        restarts = SidecarRestarts(
+            account, (*each.times,), each.goes_on, (*each.last_lines,), declaration.mortal, periods
+        )
+        recorder.docket.sight(Heading(line, NO_SIDECAR_LOOP.name, leads=True), restarts)
     for check, problems, wanted in (
         (HEALTHY_AFTERWARDS, state.unhealthy, "every pod is ready again"),
         (UNDISTURBED, state.disturbances, "no one else replaces a pod"),
@@ -42,16 +39,3 @@ async def check_hand_back(
     if state.unhealthy:
         # The reason of the verdict names only the first failure, and this one needs attention.
         recorder.remark(f"the release is not healthy: {'; '.join(state.unhealthy)}")
-
-
-def _keeps_exiting(sidecar: SidecarExits, faults: ActiveFaults) -> bool:
-    """Return whether a sidecar does not recover, or exits repeatedly when no fault explains it."""
-    records = [
-        each.record for each in faults.all if each.record.hold is not InjectionStatus.SKIPPED
-    ]
-    unexplained = [
-        at
-        for at in sidecar.times
-        if not any(r.start <= at <= (r.end or at) + PROBE_GRACE_PERIOD for r in records)
-    ]
-    return sidecar.goes_on or len(unexplained) > 1

@@ -22,19 +22,23 @@ def build_recovery(
 ) -> Recovery:
     config, topology, recorder = run.config, run.topology, run.recorder
     oplog, phases, faults, commands = run.oplog, run.phases, run.faults, statements.commands
-    exemptions, retries, wait_ready = commands.exemptions, commands.retries, commands.wait_ready
+    circumstances, retries, wait_ready = (
+        commands.circumstances,
+        commands.retries,
+        commands.wait_ready,
+    )
     replaced = evidence.final_reads.replaced_primaries
     sender = Sender(
         config, topology, oplog, phases, requests.client_factory, evidence.load_runner, replaced
     )
     probes, restart_probes = Probes(sender, retries), Probes(sender, retries, Added.RESTART_PROBE)
-    errors = LastingErrors(recorder, oplog, exemptions, probes, wait_ready)
+    errors = LastingErrors(recorder, oplog, circumstances, probes, wait_ready)
     extension = LoadExtension(
         config,
         recorder,
         oplog,
         phases,
-        exemptions,
+        circumstances,
         retries,
         wait_ready,
         statements.blocks,
@@ -46,12 +50,12 @@ def build_recovery(
         config,
         recorder,
         phases,
-        exemptions.healings,
+        circumstances.healings,
         commands,
         extension,
         errors,
         StuckLoads(errors),
-        InterruptedFlows(recorder, oplog, phases, faults, exemptions, sender, retries),
+        InterruptedFlows(recorder, oplog, phases, faults, circumstances, sender, retries),
         RestartedNodes(topology, oplog, phases, faults, restart_probes, is_ready),
         statements.steps.claims,
     )

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 
 from planc_host import optional_parts
 from planc_runtime.engine.inputs.workload_values import WorkloadValues
+from planc_runtime.engine.recovery.circumstances import Circumstances
 from planc_runtime.engine.recovery.commands import CommandRecovery
-from planc_runtime.engine.recovery.exemptions import Exemptions
 from planc_runtime.engine.recovery.healing import Healings
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
 from planc_runtime.engine.startup.start_waiter import StartWaiter
@@ -101,8 +101,8 @@ def build_statements(
     injectors = _injectors(run, monitoring, requests, evidence, guard, flow, startup.upgrader)
     launcher = build_launcher(run, monitoring, requests, startup, injectors)
     values = WorkloadValues(config, run.world, context, phases, monitoring.user_code)
-    exemptions = Exemptions(config, recorder, oplog, phases, Healings(run.topology, faults))
-    commands = CommandRecovery(recorder, exemptions, run.retries, startup.waiter.wait_ready)
+    circumstances = Circumstances(config, recorder, oplog, phases, Healings(run.topology, faults))
+    commands = CommandRecovery(recorder, circumstances, run.retries, startup.waiter.wait_ready)
     blocks = BlockRunner(
         config,
         context,

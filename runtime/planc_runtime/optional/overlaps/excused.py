@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc_runtime.optional.overlaps.trials import Excuse, Tally
-from planc_vocabulary.excuses import EXCUSES, PENDING_JOB, Excused
+from planc_vocabulary.excuses import EXCUSES, PENDING_JOB
 from planc_vocabulary.phrases import first_few
+from planc_vocabulary.result_kinds import Excused
 
 _RULES = {each.name: each for each in EXCUSES}
 _LISTED = 12

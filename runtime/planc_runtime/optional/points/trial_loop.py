@@ -15,12 +15,12 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from planc_runtime.engine.judge.exits import LOOP
 from planc_runtime.engine.loads.flow_expectations import flow_checks
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.state.operation_log import FIRST_ID
 from planc_runtime.engine.statements.interpreter import NODES_START
 from planc_runtime.engine.statements.run_block import Block
-from planc_runtime.engine.watches.crash_loops import LOOP
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.history.verdict import Concern, Result, Verdict

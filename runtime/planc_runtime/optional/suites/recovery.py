@@ -8,9 +8,14 @@ from dataclasses import dataclass, field, replace
 from itertools import takewhile
 
 from planc_runtime.engine.overload.patience import recovery_bound
-from planc_runtime.engine.recovery.exemptions import Excuse, Exemptions, caused_by
-from planc_runtime.engine.recovery.healing import Healing, has_exited
-from planc_runtime.engine.recovery.readiness import WaitReady, wait_for_nodes
+from planc_runtime.engine.record.recovery import (
+    Untestable,
+)
+from planc_runtime.engine.recovery.circumstances import (
+    Circumstances,
+    later_restart,
+)
+from planc_runtime.engine.recovery.healing import Healing, WaitReady, has_exited, wait_for_nodes
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.retries import Retries, Schedule
 from planc_runtime.errors import CannotRun
@@ -18,7 +23,7 @@ from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.optional.suites.execution import Execution
 from planc_runtime.optional.suites.runner import SuiteRunner
 from planc_runtime.optional.suites.verification import verify_passes
-from planc_vocabulary import recovery_exemptions as table
+from planc_vocabulary.recovery_exemptions import Checked
 from planc_vocabulary.result_kinds import LEFT_OUT
 
 _ATTEMPTS, _ATTEMPTS_IF_HUNG = 5, 3
@@ -32,7 +37,7 @@ _FIRST_PAUSE, _LONGEST_PAUSE = 0.1, 2.0
 @dataclass(slots=True)
 class SuiteRecovery:
     recorder: Recorder
-    exemptions: Exemptions
+    circumstances: Circumstances
     retries: Retries
     wait_ready: WaitReady
     recovered_at: float = 0.0
@@ -51,7 +56,7 @@ class SuiteRecovery:
         self._judged_faults.setdefault(suite, 0)
         self._pending.add(suite)
         self._mention_restarts(suite, healing)
-        is_down = any(map(has_exited, self.exemptions.healings.topology.nodes()))
+        is_down = any(map(has_exited, self.circumstances.healings.topology.nodes()))
         if not is_down and healing.healed_at < math.inf:
             await self._check(suite)
 
@@ -63,19 +68,19 @@ class SuiteRecovery:
     async def verify_passes(self) -> None:
         """Withdraw the passes of commands that cannot fail."""
         if self._suites:
-            has_clients = bool(self.exemptions.phases.workloads)
+            has_clients = bool(self.circumstances.phases.workloads)
             await verify_passes(self._suites, self.recorder, has_clients=has_clients)
 
     def _healing(self, suite: SuiteRunner) -> Healing:
-        return self.exemptions.healings.of(suite.cluster)
+        return self.circumstances.healings.of(suite.cluster)
 
     def _system_size(self, suite: SuiteRunner) -> int:
-        healings = self.exemptions.healings
+        healings = self.circumstances.healings
         return healings.size_of(healings.system_of(suite.cluster))
 
     async def _check(self, suite: SuiteRunner) -> None:
         """Repeat a command until it passes, and record the verdict."""
-        healings = self.exemptions.healings
+        healings = self.circumstances.healings
         has_new_faults = suite.is_load and len(healings.faults.all) > self._judged_faults[suite]
         if suite.has_failed or not (
             suite in self._pending or (suite.judges_each_test and has_new_faults)
@@ -84,8 +89,9 @@ class SuiteRecovery:
         self._pending.discard(suite)
         self._judged_faults[suite] = len(healings.faults.all)
         nodes = healings.topology.nodes_of(suite.cluster)
-        if excuse := self.exemptions.of_nodes(nodes, table.Checked.COMMAND, with_workers=True):
-            return self.exemptions.announce(excuse, suite.name)
+        upstream = self.circumstances.of_nodes(nodes, Checked.COMMAND, with_workers=True)
+        if self.circumstances.skips(upstream, suite.name):
+            return None
         healed = min(self._healing(suite).healed_at, self.retries.now())
         missed = await self._missed_since(suite, healed)
         last = suite.executions[-1]
@@ -97,14 +103,14 @@ class SuiteRecovery:
         else:
             verdict = suite.verdict_without_failures(last)
         if suite.baseline.left_out and verdict.result is Result.PASSED:
-            excuse = Excuse(table.FAILS_WITHOUT_FAULT, node=suite.baseline.left_out_names)
-            self.exemptions.announce(excuse, f"some tests of {suite.name}")
+            failing = Untestable("tests fail", suite.baseline.left_out_names)
+            self.circumstances.leave_unchecked(failing, f"some tests of {suite.name}")
         data = {**verdict.data, LEFT_OUT: [*suite.baseline.left_out.items()]}
         return suite.record(replace(verdict, data=data), suite.site(Concern.LIVENESS))
 
     async def _missed_since(self, suite: SuiteRunner, healed: float) -> set[str]:
         """Return the tests that fail at the end of the load, and then until the bound."""
-        topology, missed = self.exemptions.healings.topology, set[str]()
+        topology, missed = self.circumstances.healings.topology, set[str]()
 
         def since_heal() -> list[Execution]:
             return [each for each in suite.executions if each.start >= healed]
@@ -143,14 +149,14 @@ class SuiteRecovery:
             between = [each for each in suite.executions if healed <= each.start < each.end < start]
             if between and suite.missed_in(between[-1]):
                 subject = f"{suite.name} from an earlier fault"
-                return self.exemptions.announce(caused_by(table.RESTARTED, restart), subject)
+                return self.circumstances.leave_unchecked(later_restart(restart), subject)
         return None
 
     async def _controlled(self, suite: SuiteRunner, failure: Verdict) -> Verdict:
         """Tell a stuck service from a test that trips over its own leftover data."""
         callers = [
             each
-            for each in self.exemptions.healings.topology.nodes()
+            for each in self.circumstances.healings.topology.nodes()
             if each.running and each.declaration is not None
             if each.cluster == suite.cluster or each.declaration.depends
         ]

@@ -15,6 +15,7 @@ from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.overload.patience import Patience, recovery_bound
+from planc_runtime.engine.record.entries import FailedExecutions
 from planc_runtime.engine.state.fault_periods import (
     fault_periods,
     overlaps_any,
@@ -34,7 +35,6 @@ from planc_runtime.optional.suites.passes import Passes, Site
 from planc_runtime.optional.suites.relevance import irrelevance
 from planc_runtime.optional.suites.traffic import Traffic
 from planc_runtime.plan.location import SourceLocation
-from planc_vocabulary.excuses import SUITE_AS_LOAD
 
 _TIMEOUT = 300.0
 _HANG_FACTOR, _HANG_MARGIN = 3, 10.0
@@ -231,9 +231,7 @@ class SuiteRunner:
             )
         if (failed := [each for each in self.executions if each.failed]) and not self.has_failed:
             total, failure = len(self.executions), failed[0].describe(failed[0].failed)
-            self.recorder.excuse(
-                SUITE_AS_LOAD.used(len(failed), suite=self.name, total=total, failure=failure)
-            )
+            self.recorder.docket.append(FailedExecutions(self.name, len(failed), total, failure))
 
     # --- the baseline of a hunt ---
 

@@ -5,14 +5,14 @@ from itertools import product
 
 import pytest
 
-from planc_runtime.engine.state.run_notes import UNRECOVERED, RunNotes
+from planc_runtime.engine.record.recovery import UNRECOVERED
+from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.engine.summary.joint_summary import join
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.results.verdict_rule import Ending, set_verdict
-from planc_vocabulary.excuses import Excused
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import Excused, ResultKind
 from planc_vocabulary.scenario_runs import Run
 
 OUTAGE = Excused("expected by a measure", 1, "line 3 expects an outage")

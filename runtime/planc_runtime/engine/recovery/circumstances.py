@@ -1,55 +1,52 @@
-"""Detection of the exemptions that apply to a run, and the line that names each of them.
-
-`planc_vocabulary.recovery_exemptions` is their table.
-"""
+"""The circumstances that may exempt a recovery, as the record has them. The judge weighs them."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from math import inf
 from typing import TYPE_CHECKING
 
 from planc_runtime.engine.clients.answers import depends_on_state
+from planc_runtime.engine.judge.exemptions import exemption
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.record.claims import CLAIMS_ERRORS, CLAIMS_OUTAGE, OUTAGE_OF
+from planc_runtime.engine.record.claims import CLAIMS_ERRORS, CLAIMS_OUTAGE, OUTAGE_OF, Heading
+from planc_runtime.engine.record.recovery import (
+    FailedStep,
+    LaterRestart,
+    MeasuredOutage,
+    ProbeReply,
+    Situation,
+    Unchecked,
+    Unserved,
+    Upstream,
+    UpstreamFault,
+)
 from planc_runtime.engine.recovery.healing import Healings, has_exited
-from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.state.failed_steps import StepEnding
+from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
 from planc_runtime.engine.state.fault_periods import end_of
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.strategy import Extension
 from planc_runtime.faults.active_fault_registry import ActiveFault
-from planc_runtime.interfaces.client import Reply
+from planc_runtime.history.verdict import Concern
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.flows import Flow
-from planc_vocabulary import recovery_exemptions as table
-from planc_vocabulary.excuses import Excused
 from planc_vocabulary.faults import HEALED_BY_START
-from planc_vocabulary.recovery_exemptions import Checked, Exemption
+from planc_vocabulary.implied_checks import WORKS_AGAIN
+from planc_vocabulary.recovery_exemptions import SYNC_IN_DOUBT, Checked
 
 if TYPE_CHECKING:
     from planc_runtime.engine.recovery.probes import Outage
 
 
-@dataclass(frozen=True, slots=True)
-class Excuse:
-    """An exemption with its cause in one run."""
-
-    exemption: Exemption
-    line: str = ""
-    node: str = ""
-
-    def used_for(self, subject: str) -> Excused:
-        reason = self.exemption.reason.format(line=self.line, node=self.node)
-        return Excused(self.exemption.name, 1, f"recovery of {subject} was not checked: {reason}")
+def later_restart(fault: ActiveFault, *, is_overdue: bool = False) -> LaterRestart:
+    return LaterRestart(fault.record.line, _names_of(fault), is_overdue)
 
 
-def caused_by(exemption: Exemption, fault: ActiveFault) -> Excuse:
-    names = (e.display_name if isinstance(e, ClusterNode) else e.name for e in fault.nodes)
-    return Excuse(exemption, fault.record.line, ", ".join(names))
+def _names_of(fault: ActiveFault) -> str:
+    return ", ".join(e.display_name if isinstance(e, ClusterNode) else e.name for e in fault.nodes)
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,7 +65,7 @@ def is_program(client: Client) -> bool:
 
 
 @dataclass(frozen=True, slots=True)
-class Exemptions:
+class Circumstances:
     config: ScenarioConfig
     recorder: Recorder
     oplog: OperationLog
@@ -100,19 +97,49 @@ class Exemptions:
     def of_loads(self) -> Checked:
         return Checked.EXTENDED_LOAD if self.extends_loads else Checked.LOAD
 
-    def announce(self, excuse: Excuse, subject: str) -> None:
-        """Say that a check is skipped. No exemption may be used without this."""
-        self.recorder.excuse(excuse.used_for(subject))
+    def leave_unchecked(self, situation: Situation, subject: str) -> None:
+        """Record that a check is left out. None may be left out without this."""
+        docket, entry = self.recorder.docket, Unchecked(subject, situation)
+        if entry not in docket.record.all(Unchecked):
+            docket.append(entry)
+
+    def skips(self, situation: Situation, subject: str) -> bool:
+        """Return whether the judge has no use for a check, which is then left out."""
+        if is_exempt := exemption(situation) is not None:
+            self.leave_unchecked(situation, subject)
+        return is_exempt
+
+    def record(self, outage: Unserved) -> None:
+        recorder, line = self.recorder, str(locate_scenario(self.config.declaration))
+        part = recorder.part.title if recorder.part else None
+        heading = Heading(line, WORKS_AGAIN.name, Concern.LIVENESS, part=part)
+        recorder.publish(recorder.docket.sight(heading, outage, self.phases.now()), None)
 
     def of_nodes(
         self, nodes: Sequence[ClusterNode], checked: Checked, *, with_workers: bool = False
-    ) -> Excuse | None:
-        """Return why some nodes need not serve, because of them or of a node that they use."""
-        found = self._of_used(self.healings.used_by(nodes, with_workers=with_workers))
-        return next((each for each in found if checked in each.exemption.covers), None)
+    ) -> Upstream:
+        used = self.healings.used_by(nodes, with_workers=with_workers)
+        faults = self._faults_on(used)
+        unsynced = syncs_in_doubt(faults, used)
+        seen = (
+            UpstreamFault(
+                each.kind,
+                each.record.line,
+                _names_of(each),
+                self._is_never_healed(each) and not self._is_of_minority(each),
+                each in unsynced,
+            )
+            for each in faults
+        )
+        exited = (
+            each.display_name
+            for each in self.healings.topology.nodes()
+            if each in used and has_exited(each) and not self._is_replaced(each)
+        )
+        return Upstream(checked, (*dict.fromkeys(seen),), (*exited,), self._failed_steps(used))
 
-    def of_load(self, workload: Workload, node: ClusterNode) -> Excuse | None:
-        """Return why a node need not serve a workload."""
+    def of_load(self, workload: Workload, node: ClusterNode) -> Upstream:
+        """Return what has happened to the nodes that a workload's requests to one node need."""
         client = workload.client
         # A node with a role may leave its requests to another, without ever calling it.
         is_whole = is_program(client) or node.service.roles
@@ -122,61 +149,28 @@ class Exemptions:
         )
         return self.of_nodes(nodes, self.of_loads, with_workers=awaits_work)
 
-    def of_changes(self, nodes: Sequence[ClusterNode]) -> Excuse | None:
-        """Return why some nodes may stay read-only."""
-        if self.of_loads not in table.EXHAUSTED.covers:
-            return None
-        faults = self._faults_on(self.healings.used_by(nodes))
-        return next(_caused(table.EXHAUSTED, faults), None)
-
-    def of_measures(self, workload: Workload, operation: str | None) -> Excuse | None:
+    def of_measures(self, workload: Workload, operation: str | None) -> MeasuredOutage:
         """Return the measure that demands errors of an operation, or with None of all of them."""
-        if self.of_loads not in table.EXPECTED_BY_MEASURE.covers:
-            return None
         for each in self.recorder.results:
             if each.data.get(CLAIMS_ERRORS if self.minority else CLAIMS_OUTAGE):
                 load, name = each.data[OUTAGE_OF]
                 if load in (None, workload.name) and name in (None, operation):
-                    return Excuse(table.EXPECTED_BY_MEASURE, each.line)
-        return None
+                    return MeasuredOutage(each.line, self.of_loads)
+        return MeasuredOutage("", self.of_loads)
 
-    def _of_reply(self, node: ClusterNode, reply: Reply) -> Excuse | None:
-        """Return the step that expects the refusal which a node still gives, such as 429."""
-        if self.of_loads not in table.EXPECTED_BY_STEP.covers:
-            return None
-        ending = reply.reply_class, reply.fields.get("status")
-        steps = self._failed_steps(self.healings.used_by([node]))
-        return next(
-            (self._expected_by(e) for e in steps if (e.reply_class, e.status) == ending), None
+    def of_outage(self, outage: Outage, *, is_after_fault: bool = True) -> ProbeReply:
+        workload, node = outage.suspect.workload, outage.node
+        return ProbeReply(
+            outage.reply.reply_class,
+            outage.reply.fields.get("status"),
+            outage.is_refusal,
+            outage.is_throttled,
+            outage.may_lack_session,
+            outage.refusal in self.config.usual_refusals,
+            depends_on_state(workload.client, outage.suspect.operation),
+            self.of_load(workload, node) if is_after_fault else None,
+            self._failed_steps(self.healings.used_by([node])),
         )
-
-    def of_outage(self, outage: Outage, *, is_after_fault: bool = True) -> Excuse | None:
-        """Return why the reply to a probe shows no outage."""
-        suspect = outage.suspect
-        if outage.may_lack_session:
-            return Excuse(table.NO_SESSION)
-        if outage.refusal in self.config.usual_refusals:
-            return Excuse(table.USED_UP)
-        if is_after_fault:
-            # A node can exit while it is probed.
-            excuse = self.of_load(suspect.workload, outage.node)
-            return excuse or self._of_reply(outage.node, outage.reply)
-        if outage.is_refusal and depends_on_state(suspect.workload.client, suspect.operation):
-            return Excuse(table.DEPENDS_ON_STATE)
-        return Excuse(table.THROTTLED) if outage.is_throttled else None
-
-    def _of_used(self, used: set[ClusterNode]) -> Iterator[Excuse]:
-        faults = self._faults_on(used)
-        lasting = (e for e in faults if self._is_never_healed(e) and not self._is_of_minority(e))
-        yield from _caused(table.DAMAGED_FILES, faults)
-        yield from _caused(table.NEVER_HEALED, lasting)
-        yield from _caused(table.SYNC_IN_DOUBT, syncs_in_doubt(faults, used))
-        for node in self.healings.topology.nodes():
-            if node in used and has_exited(node) and not self._is_replaced(node):
-                yield Excuse(table.EXITED, node=node.display_name)
-        for step in self._failed_steps(used):
-            if step.shows_outage:
-                yield self._expected_by(step)
 
     def _is_replaced(self, node: ClusterNode) -> bool:
         """Return whether the rest of a node's cluster must take over."""
@@ -189,17 +183,18 @@ class Exemptions:
     def _is_of_minority(self, fault: ActiveFault) -> bool:
         return self.minority is not None and fault in self.minority.faults
 
-    def _failed_steps(self, used: set[ClusterNode]) -> Iterator[StepEnding]:
+    def _failed_steps(self, used: set[ClusterNode]) -> tuple[FailedStep, ...]:
         faults = self._faults_on(used)
         ends = (e.record.start if self._is_of_minority(e) else end_of(e) for e in faults)
         healed = max(ends, default=0.0)
         # A URL that names no node may lead to any.
         hosts = {None, *(each.machine for each in used if each not in self.absent)}
         steps = self.oplog.failed_steps.last.values()
-        return (each for each in steps if each.invoked >= healed and each.machine in hosts)
-
-    def _expected_by(self, step: StepEnding) -> Excuse:
-        return Excuse(table.EXPECTED_BY_STEP, str(self.config.line(step.location)))
+        return tuple(
+            FailedStep(str(self.config.line(e.location)), e.reply_class, e.status, e.shows_outage)
+            for e in steps
+            if e.invoked >= healed and e.machine in hosts
+        )
 
     def _faults_on(self, nodes: set[ClusterNode]) -> list[ActiveFault]:
         return [each for each in self.healings.applied if self.healings.targets(each, nodes)]
@@ -215,10 +210,6 @@ class Exemptions:
         return any(fault.record.start < each <= end_of(fault) for each in (load_end, body_end))
 
 
-def _caused(exemption: Exemption, faults: Iterable[ActiveFault]) -> Iterator[Excuse]:
-    return (caused_by(exemption, each) for each in faults if each.kind in exemption.faults)
-
-
 def syncs_in_doubt(
     faults: Sequence[ActiveFault], nodes: Iterable[ClusterNode]
 ) -> list[ActiveFault]:
@@ -229,7 +220,7 @@ def syncs_in_doubt(
     return [
         fault
         for fault in faults
-        if fault.kind in table.SYNC_IN_DOUBT.faults
+        if fault.kind in SYNC_IN_DOUBT.faults
         if any(
             e.machine in hosts and started.get(e.machine, -inf) < end_of(fault) for e in fault.nodes
         )

@@ -1,0 +1,126 @@
+"""The rules by which a service need not work again. `recovery_exemptions` has their texts.
+
+The check of the recovery asks here before it probes, so that it does not wait for what is exempt.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+
+from planc_runtime.engine.record.recovery import (
+    LaterRestart,
+    MeasuredOutage,
+    ProbeReply,
+    Situation,
+    SuspectOperation,
+    Untestable,
+    Upstream,
+    UpstreamFault,
+)
+from planc_vocabulary import recovery_exemptions as table
+from planc_vocabulary.recovery_exemptions import Checked, Exemption
+from planc_vocabulary.result_kinds import Excused
+
+_OF_FINDINGS = {
+    "fails without a fault": table.NEVER_WORKED,
+    "lacks a session": table.NO_SESSION,
+    "results expire": table.RESULTS_EXPIRE,
+    "tests fail": table.FAILS_WITHOUT_FAULT,
+}
+_KNOWN_TO_THE_DECLARED_RUN = (table.EXPECTED_BY_MEASURE, table.EXPECTED_BY_STEP, table.NEVER_WORKED)
+"""A stress run evaluates no measure, and may send an operation only after the first fault."""
+
+
+@dataclass(frozen=True, slots=True)
+class Excuse:
+    """An exemption with its cause in one run."""
+
+    exemption: Exemption
+    line: str = ""
+    node: str = ""
+
+    def used_for(self, subject: str) -> Excused:
+        reason = self.exemption.reason.format(line=self.line, node=self.node)
+        return Excused(self.exemption.name, 1, f"recovery of {subject} was not checked: {reason}")
+
+
+def exemption(situation: Situation) -> Excuse | None:
+    """Return why a situation need not end in a recovery."""
+    match situation:
+        case Upstream():
+            return _first(_of_upstream(situation), situation.checked)
+        case MeasuredOutage(measure=line):
+            found = [Excuse(table.EXPECTED_BY_MEASURE, line)] if line else []
+            return _first(found, situation.checked)
+        case SuspectOperation():
+            return _of_operation(situation)
+        case ProbeReply():
+            return _of_reply(situation)
+        case LaterRestart(restart=line, nodes=nodes):
+            return None if situation.is_overdue else Excuse(table.RESTARTED, line, nodes)
+        case Untestable():
+            return Excuse(_OF_FINDINGS[situation.finding], node=situation.names)
+
+
+def excuse_for_stress_run(situation: Situation, subject: str) -> Excused | None:
+    """Return the excuse of a declared run that also covers the same outage in its stress run."""
+    found = exemption(situation)
+    is_new = found is not None and found.exemption in _KNOWN_TO_THE_DECLARED_RUN
+    return found.used_for(subject) if found and is_new else None
+
+
+def _first(excuses: Iterable[Excuse], checked: Checked) -> Excuse | None:
+    return next((each for each in excuses if checked in each.exemption.covers), None)
+
+
+def _caused(row: Exemption, faults: Iterable[UpstreamFault]) -> Iterator[Excuse]:
+    return (Excuse(row, each.line, each.nodes) for each in faults if each.kind in row.faults)
+
+
+def _of_upstream(upstream: Upstream) -> Iterator[Excuse]:
+    faults = upstream.faults
+    yield from _caused(table.DAMAGED_FILES, faults)
+    yield from _caused(table.NEVER_HEALED, (each for each in faults if each.is_unhealed))
+    yield from _caused(table.SYNC_IN_DOUBT, (each for each in faults if each.is_unsynced))
+    yield from (Excuse(table.EXITED, node=each) for each in upstream.exited)
+    yield from (Excuse(table.EXPECTED_BY_STEP, e.line) for e in upstream.steps if e.shows_outage)
+
+
+def _of_operation(operation: SuspectOperation) -> Excuse | None:
+    if operation.has_always_failed:
+        return Excuse(table.NEVER_WORKED)
+    if expected := exemption(operation.measured):
+        return expected
+    if operation.finds_nothing:
+        return Excuse(table.FINDS_NOTHING)
+    if operation.deposed:
+        return Excuse(table.FOLLOWER, node=operation.deposed)
+    if not operation.others_work or operation.is_read_only:
+        return None
+    # Errors that were usual before the faults may be this service's way to refuse.
+    if operation.depends_on_state and (operation.may_block or operation.had_errors):
+        return Excuse(table.DEPENDS_ON_STATE)
+    return _first(_caused(table.EXHAUSTED, operation.upstream.faults), operation.upstream.checked)
+
+
+def _of_reply(reply: ProbeReply) -> Excuse | None:
+    if reply.is_untried and reply.is_refusal and not reply.may_lack_session:
+        return Excuse(table.NEVER_WORKED)
+    if reply.is_due_to_state:
+        return Excuse(table.DEPENDS_ON_STATE)
+    if reply.deposed:
+        return Excuse(table.FOLLOWER, node=reply.deposed)
+    if reply.may_lack_session:
+        return Excuse(table.NO_SESSION)
+    if reply.is_usual:
+        return Excuse(table.USED_UP)
+    if reply.upstream is not None:
+        # A node can exit while it is probed, and a step can expect a refusal such as 429.
+        ending = reply.reply_class, reply.status
+        same = (each for each in reply.steps if (each.reply_class, each.status) == ending)
+        expected = (Excuse(table.EXPECTED_BY_STEP, each.line) for each in same)
+        return exemption(reply.upstream) or _first(expected, reply.upstream.checked)
+    if reply.is_refusal and reply.depends_on_state:
+        return Excuse(table.DEPENDS_ON_STATE)
+    return Excuse(table.THROTTLED) if reply.is_throttled else None

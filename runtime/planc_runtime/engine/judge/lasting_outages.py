@@ -1,0 +1,40 @@
+"""The verdict on requests that still got no service when the wait for a recovery ended."""
+
+from __future__ import annotations
+
+from planc_runtime.engine.record.recovery import Unserved
+from planc_runtime.history.verdict import Result, Verdict
+from planc_vocabulary.result_kinds import ResultKind
+
+_AFTER_FAULTS = "requests that worked before the faults work again after them"
+_AFTER_OVERLAPS = "the service works again after requests have overlapped"
+_SEND_EARLIER = "inject the first fault later, or give the operation a larger share of the `mix`"
+
+
+def judge_outage(outage: Unserved) -> Verdict:
+    """It is a failure, unless something else than the service may explain it."""
+    result, measured, evidence = Result.FAILED, outage.symptom, list(outage.advice)
+    if outage.is_untried:
+        result, evidence = Result.INCONCLUSIVE, [_SEND_EARLIER]
+        measured += "; it was first sent after a fault, so it may never have worked"
+    if doubt := _doubt(outage):
+        result, measured = Result.INCONCLUSIVE, f"{measured}, but {doubt}"
+    if outage.bound is not None:
+        line, seconds = outage.bound
+        measured += f"; the wait ended early, because {line} allows {seconds:g} s for a recovery"
+        if outage.is_stress_run:
+            # The limit is one for the declared load, so a stress run cannot fail by it.
+            result, measured = Result.INCONCLUSIVE, f"not decided in the stress run: {measured}"
+    if outage.follows_stress_run:
+        # A short wait proves nothing, so the failure remains that of the stress run.
+        result = Result.INCONCLUSIVE
+        measured += "; the wait ended early, because the stress run has failed in the same way"
+    wanted = _AFTER_FAULTS if outage.is_after_fault else _AFTER_OVERLAPS
+    return Verdict(result, measured, wanted, evidence, dict(outage.data), ResultKind.NOT_SERVING)
+
+
+def _doubt(outage: Unserved) -> str:
+    if outage.is_unsent:
+        return "that request never reached the service"
+    # A busy host can cause silence, but no error.
+    return outage.host_delay if outage.is_silent else ""

@@ -1,0 +1,153 @@
+"""What the check of the recovery has seen: situations that may be exempt, and lasting outages.
+
+Each line is a location in the plan, and each node a display name.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Any, Literal
+
+from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_vocabulary.recovery_exemptions import Checked
+
+IS_REFUSAL = "is_refusal"
+"""The entry of a verdict's data which says that a comparison run may explain its outage."""
+SILENT_NODES = "silent_nodes"
+"""The entry of a verdict's data with the display names of the nodes that gave no answer."""
+UNRECOVERED = "unrecovered"
+"""The entry of a verdict's data with the workload and the operation that do not work again."""
+
+
+@dataclass(frozen=True, slots=True)
+class UpstreamFault:
+    kind: str
+    line: str
+    nodes: str
+    is_unhealed: bool
+    """True if the plan does not heal it, and the check does not rely on its nodes being away."""
+    is_unsynced: bool
+    """True if it has failed the syncs of a node that has not started since."""
+
+
+@dataclass(frozen=True, slots=True)
+class FailedStep:
+    """The last step of its kind, which got no service after the heal."""
+
+    line: str
+    reply_class: ReplyClass
+    status: object
+    shows_outage: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Upstream:
+    """What has happened to some nodes, and to those that they use."""
+
+    checked: Checked
+    faults: tuple[UpstreamFault, ...]
+    exited: tuple[str, ...]
+    """The nodes that are down, and that no other has to replace."""
+    steps: tuple[FailedStep, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class MeasuredOutage:
+    """A measure of the plan that a recovery would violate."""
+
+    measure: str
+    """Its line. It is empty if there is none."""
+    checked: Checked
+
+
+@dataclass(frozen=True, slots=True)
+class SuspectOperation:
+    """An operation whose last requests do not show a recovery."""
+
+    has_always_failed: bool
+    measured: MeasuredOutage
+    finds_nothing: bool
+    deposed: str
+    """A node of its workload that has lost the lead, if none of them has it."""
+    others_work: bool
+    is_read_only: bool
+    depends_on_state: bool
+    may_block: bool
+    had_errors: bool
+    """True if some errors were usual before the faults."""
+    upstream: Upstream
+
+
+@dataclass(frozen=True, slots=True)
+class ProbeReply:
+    """The last reply to the probes of an operation, which was no service."""
+
+    reply_class: ReplyClass
+    status: object
+    is_refusal: bool
+    is_throttled: bool
+    may_lack_session: bool
+    is_usual: bool
+    """True if a comparison run has ended in the same refusal."""
+    depends_on_state: bool
+    upstream: Upstream | None
+    """That of the workload's requests to the node. None if no fault has reached it."""
+    steps: tuple[FailedStep, ...]
+    """Those of the node itself, and of the nodes that it uses."""
+    is_untried: bool = False
+    """True if the operation has never worked, and was first sent after a fault."""
+    is_due_to_state: bool = False
+    deposed: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class LaterRestart:
+    """A fault that has restarted nodes while the errors of an earlier one went on."""
+
+    restart: str
+    """Its line."""
+    nodes: str
+    is_overdue: bool = False
+    """True if the errors had outlasted the time for a recovery."""
+
+
+@dataclass(frozen=True, slots=True)
+class Untestable:
+    """A finding which by itself shows that a check could prove nothing."""
+
+    finding: Literal["fails without a fault", "lacks a session", "results expire", "tests fail"]
+    names: str = ""
+
+
+Situation = Upstream | MeasuredOutage | SuspectOperation | ProbeReply | LaterRestart | Untestable
+
+
+@dataclass(frozen=True, slots=True)
+class Unchecked:
+    """The recovery of something was not checked. Only an exemption lets that pass."""
+
+    subject: str
+    situation: Situation
+
+
+@dataclass(frozen=True, slots=True)
+class Unserved:
+    """Requests that still got no service when the wait for them ended."""
+
+    symptom: str
+    """How they failed, and for how long."""
+    advice: tuple[str, ...] = ()
+    data: dict[str, Any] = field(default_factory=dict)
+    """See `Verdict`."""
+    is_after_fault: bool = True
+    is_untried: bool = False
+    is_unsent: bool = False
+    """True if the last probe has not reached the service, and the load was not extended."""
+    is_silent: bool = False
+    host_delay: str = ""
+    """How busy the host was during the wait."""
+    bound: tuple[str, float] | None = None
+    """The line and the seconds of a limit on `recovery` that has ended the wait."""
+    is_stress_run: bool = False
+    follows_stress_run: bool = False
+    """True if there was no wait, because the stress run had the same outage."""
