@@ -91,7 +91,7 @@ def test_one_worker_rules_out_no_race_inside_a_statement(tmp_path):
 def test_a_restore_hides_no_deadlock_on_a_gap(tmp_path):
     summary = explore(tmp_path, "", ["call api.register()", "call api.leave(1)"], "mariadb")
 
-    assert "advisory" in results(summary, "held, at SELECT plates")
+    assert "server-error" in results(summary, "held, at SELECT plates")
     assert results(summary, "behind locked rows") == {"no difference"}
 
 
