@@ -92,7 +92,7 @@ def _texts_with_rules(differ: Differ, old: m.Operation, new: m.Operation) -> tup
 def _inherited_rules(operation: m.Operation) -> Iterator[tuple[str, Span]]:
     own = operation.span
     for word, condition in (("fails", operation.fails_when), ("unknown", operation.unknown_when)):
-        spans = (each.span for each in m.walk(condition))
+        spans = (each.span for each in m.walk(condition) if isinstance(each, m.Item))
         if outside := next((e for e in spans if not own.start <= e.start < own.end), None):
             yield word, outside
 
