@@ -130,6 +130,7 @@ def test_values_stay_within_the_limits(project, value):
     assert "the limit is" in summary.because
 
 
+@pytest.mark.process
 def test_a_scenario_loops_over_computed_pairs(planc):
     loop = 'scenario "{name} is {size}" for name, size in [[x, len(x)] for x in ["a", "bb"]] {'
     text = HEAD + loop + "\n  expect len(name) == size\n}\n"
