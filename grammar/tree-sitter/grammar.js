@@ -24,6 +24,7 @@ module.exports = grammar({
   // first. This parser tries both, and keeps the reading with which the line is complete.
   conflicts: $ => [
     [$.exec_call, $.soft_name],
+    [$.keys],
     [$.python_call, $.soft_name],
     [$.client_token, $.soft_name],
     [$._range, $._binary_sum],
@@ -64,7 +65,7 @@ module.exports = grammar({
       $.library_header,
     ),
 
-    plan_header: $ => seq('plan', $.text, optional(seq('{', items($, $._header_item), '}'))),
+    plan_header: $ => seq('plan', $.text, repeat($.for_each), optional(seq('{', items($, $._header_item), '}'))),
 
     library_header: $ => seq('library', $.text),
 
@@ -184,7 +185,7 @@ module.exports = grammar({
 
     setting_param: $ => seq('param', $.name, '=', $._expr),
 
-    ports: $ => seq('ports', list($._port)),
+    ports: $ => seq('ports', list($.port)),
 
     needs_binary: $ => seq('needs', 'binary', $.id, repeat(seq('.', $.id)), 'from', $._source, repeat(seq('or', $._source))),
 
@@ -237,14 +238,7 @@ module.exports = grammar({
 
     port_number: $ => $.number,
 
-    _port: $ => choice(
-      $.port,
-      $.tls_port,
-    ),
-
-    port: $ => seq($.name, $.number),
-
-    tls_port: $ => seq($.name, $.number, 'tls'),
+    port: $ => seq($.name, $.number, optional(seq('tls', optional(seq('when', $._expr))))),
 
     module: $ => seq($.id, repeat(seq('.', $.id))),
 
@@ -514,23 +508,37 @@ module.exports = grammar({
       $.quantity,
     ),
 
-    workload: $ => seq('workload', $.name, 'on', $.dotted, '{', items($, $._workload_item), '}'),
+    workload: $ => seq('workload', $.name, optional(seq('on', $.dotted)), '{', items($, $._workload_item), '}'),
 
     _workload_item: $ => choice(
+      $._load_setting,
+      $._listing_setting,
+    ),
+
+    _listing_setting: $ => choice(
+      $.mix,
+      alias($._setting_nodes_listing_setting, $.setting_nodes),
+      $.steps,
+    ),
+
+    mix: $ => seq('mix', list($.mix_part)),
+
+    _setting_nodes_listing_setting: $ => seq('nodes', $.targets),
+
+    steps: $ => seq('steps', $._expr, optional(seq('of', list($.mix_part)))),
+
+    _load_setting: $ => choice(
       $.setting_client,
       $.setting_clients,
       $.setting_processes,
-      $.rate,
+      alias($._rate_load_setting, $.rate),
       $.setting_think,
-      $.mix,
       $.keys,
-      $.setting_nodes,
       $.values_unique,
       $.values_size,
       $.values_like,
       $.values_unlike,
       $.values_python,
-      $.steps,
       $.setting_operations,
       $.setting_timeout,
       $.setting_command,
@@ -544,15 +552,11 @@ module.exports = grammar({
 
     setting_processes: $ => seq('processes', $._expr),
 
-    rate: $ => seq('rate', $._expr, optional(seq('to', $._expr, 'over', $._expr))),
+    _rate_load_setting: $ => seq('rate', $._expr, optional(seq('to', $._expr, 'over', $._expr))),
 
     setting_think: $ => seq('think', $._expr),
 
-    mix: $ => seq('mix', list($.mix_part)),
-
     keys: $ => seq('keys', $._expr, $.name, optional($._expr), optional(seq('as', $.name))),
-
-    setting_nodes: $ => seq('nodes', $.targets),
 
     values_unique: $ => seq('values', 'unique'),
 
@@ -563,8 +567,6 @@ module.exports = grammar({
     values_unlike: $ => seq('values', 'unlike', $._expr),
 
     values_python: $ => seq('values', 'from', 'python', $.text),
-
-    steps: $ => seq('steps', $._expr, optional(seq('of', list($.mix_part)))),
 
     setting_operations: $ => seq('operations', $._expr),
 
@@ -677,6 +679,8 @@ module.exports = grammar({
       $.cases_from,
       $.cluster,
       $.mock,
+      $.workload,
+      $.client,
       $.allow,
       $._block_item,
     ),
@@ -709,15 +713,12 @@ module.exports = grammar({
       $.call_statement,
       $.implied_expect,
       $.run,
-      $.run_until,
       $.over,
       $.at,
       $.repeat_times,
       $.repeat_every,
       $.for_loop,
       $.when,
-      $.repeat_together,
-      $.for_together,
       $.assign,
       $.repeat_until,
       $.find_largest,
@@ -750,25 +751,19 @@ module.exports = grammar({
 
     implied_expect: $ => seq($._stated_ending, optional($.known_bug)),
 
-    run: $ => seq('run', list($.plain), optional(seq('for', $._expr)), optional(seq('at', $._expr)), optional($.known_bug), optional($.block)),
-
-    run_until: $ => seq('run', list($.plain), 'until', $._observed, 'within', $._expr, optional(seq('at', $._expr)), optional($.known_bug), optional($.block)),
+    run: $ => seq('run', list($.plain), repeat(choice($._run_option, $._run_target)), repeat(seq('with', $._run_settings, repeat($._run_option))), optional($.known_bug), optional($.block)),
 
     over: $ => seq('over', $._expr, $.block),
 
     at: $ => seq('at', $._expr, choice($._statement, $.block)),
 
-    repeat_times: $ => seq('repeat', $._expr, 'times', $.block),
+    repeat_times: $ => seq('repeat', $._expr, 'times', optional('together'), $.block),
 
-    repeat_every: $ => seq('repeat', 'every', $._expr, $.block),
+    repeat_every: $ => seq(optional('repeat'), 'every', $._expr, choice($._statement, $.block)),
 
-    for_loop: $ => seq('for', $._pattern, 'in', $._expr, $.block),
+    for_loop: $ => seq('for', $._pattern, 'in', $._expr, optional('together'), $.block),
 
     when: $ => seq('when', $._expr, $.block, optional(seq('else', $.block))),
-
-    repeat_together: $ => seq('repeat', $._expr, 'times', 'together', $.block),
-
-    for_together: $ => seq('for', $._pattern, 'in', $._expr, 'together', $.block),
 
     assign: $ => seq('set', $.name, '=', choice($._expr, $._asking, $._qualified_call)),
 
@@ -812,9 +807,9 @@ module.exports = grammar({
 
     heal: $ => seq('heal', optional(choice('all', $.targets))),
 
-    upgrade: $ => seq('upgrade', $.targets, optional(seq('to', $._new_version)), optional(seq('with', list($._version_setting))), optional(seq('as', $._expr)), optional($._pace), optional(seq('every', $._expr))),
+    upgrade: $ => seq('upgrade', $.targets, optional(seq('to', $._new_version)), optional(seq('with', list($._version_setting))), optional(seq('as', $._expr)), repeat($._fault_option)),
 
-    roll_back: $ => seq('roll', 'back', $.targets, optional($._pace), optional(seq('every', $._expr))),
+    roll_back: $ => seq('roll', 'back', $.targets, repeat($._fault_option)),
 
     rollout: $ => seq('roll', 'out', $.targets),
 
@@ -856,6 +851,24 @@ module.exports = grammar({
     expect: $ => seq('expect', $._expectation, optional($.known_bug)),
 
     known_bug: $ => seq('xfail', $.text),
+
+    _run_option: $ => choice(
+      $.option_for,
+      alias($._rate_run_option, $.rate),
+      $.run_until,
+    ),
+
+    option_for: $ => seq('for', $._expr),
+
+    _rate_run_option: $ => seq('at', $._expr, optional(seq('to', $._expr, 'over', $._expr))),
+
+    run_until: $ => seq('until', $._observed, 'within', $._expr),
+
+    _run_target: $ => alias($._setting_nodes_run_target, $.setting_nodes),
+
+    _setting_nodes_run_target: $ => seq('on', $.targets),
+
+    _run_settings: $ => seq(repeat(seq($._load_setting, ',')), choice($._load_setting, $._listing_setting)),
 
     _explored_item: $ => choice(
       $._statement,
@@ -1094,7 +1107,7 @@ module.exports = grammar({
 
     bridge: $ => seq('bridge', 'through', $.targets),
 
-    isolate: $ => seq('isolate', $.targets),
+    isolate: $ => seq('isolate', $.targets, optional(seq('from', $.targets))),
 
     slow: $ => seq('slow', $._links, 'by', $._expr),
 
@@ -1120,11 +1133,11 @@ module.exports = grammar({
 
     hang_up: $ => seq('cut', 'connections', 'of', $.targets, 'mid', 'request'),
 
-    skew: $ => seq('skew', $.targets, 'by', $._expr),
+    skew: $ => seq('skew', optional(seq($.name, 'of')), $.targets, 'by', $._expr),
 
-    jump: $ => seq('jump', $.targets, 'by', $._expr),
+    jump: $ => seq('jump', optional(seq($.name, 'of')), $.targets, 'by', $._expr),
 
-    drift: $ => seq('drift', $.targets, 'by', $._expr),
+    drift: $ => seq('drift', optional(seq($.name, 'of')), $.targets, 'by', $._expr),
 
     fill_disk: $ => seq('fill', 'disk', 'of', $.targets, optional(seq('with', $._expr))),
 
@@ -1165,9 +1178,8 @@ module.exports = grammar({
       $.option_every,
       $.option_port,
       $._trigger,
+      $._pace,
     ),
-
-    option_for: $ => seq('for', $._expr),
 
     _trigger: $ => $.option_step,
 
@@ -1211,13 +1223,13 @@ module.exports = grammar({
 
     _links: $ => choice(
       $.links_of,
-      $.links_to,
+      alias($._links_to_links, $.links_to),
       $.links_between,
     ),
 
     links_of: $ => seq('links', 'of', $.targets),
 
-    links_to: $ => seq('links', $.targets, '->', $.targets),
+    _links_to_links: $ => seq('links', $.targets, '->', $.targets),
 
     links_between: $ => seq('links', 'between', $.targets, 'and', $.targets),
 

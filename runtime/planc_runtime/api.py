@@ -223,6 +223,7 @@ from planc_runtime.plan.fault_builders import fill_disk as fill_disk
 from planc_runtime.plan.fault_builders import flap as flap
 from planc_runtime.plan.fault_builders import flip_bits as flip_bits
 from planc_runtime.plan.fault_builders import for_good as for_good
+from planc_runtime.plan.fault_builders import in_turns as in_turns
 from planc_runtime.plan.fault_builders import inject as inject
 from planc_runtime.plan.fault_builders import isolate as isolate
 from planc_runtime.plan.fault_builders import jump as jump
@@ -336,6 +337,7 @@ from planc_runtime.plan.upgrades import version as version
 from planc_runtime.plan.url_encoding import url_encode as url_encode
 from planc_runtime.plan.variables import argument as argument
 from planc_runtime.plan.variables import block as block
+from planc_runtime.plan.variables import case_value as case_value
 from planc_runtime.plan.variables import choice as choice
 from planc_runtime.plan.variables import do_let as do_let
 from planc_runtime.plan.variables import do_set as do_set

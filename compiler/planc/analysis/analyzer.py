@@ -8,6 +8,9 @@ valid only if there are none.
 
 from __future__ import annotations
 
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
 from planc import model as m
 from planc.analysis.allowance_checks import check_allowances
 from planc.analysis.changing_values import (
@@ -51,7 +54,11 @@ from planc.diagnostics import Severity
 from planc.model.blocks import places_of
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc.syntax.traversal import with_fields
 from planc_host import optional_parts
+
+if TYPE_CHECKING:
+    from planc.analysis.configurations import Configuration
 
 _EMITTED_DECLARATIONS = (
     m.Let, m.Service, m.Cluster, m.Client, m.Workload, m.FaultDeclaration, m.Mock, m.StateMachine,
@@ -68,6 +75,8 @@ class Analyzer:
         self.registry: dict[str, Symbol] = {}
         self.resolver = ExpressionResolver(self.problems, self.registry, PythonModules(project))
         self.files: dict[str, FileSymbols] = {}
+        """The names of each file. For a plan with configurations, they are those of the first."""
+        self.configured: dict[str, list[tuple[Configuration, FileSymbols]]] = {}
         self.checked: set[str] = set()
         """The files whose declarations have been checked against the limits."""
         self.unused_values: set[Span] = set()
@@ -101,8 +110,33 @@ class Analyzer:
         """Collect the symbols of a file and of its libraries."""
         if file.path in self.files:
             return self.files[file.path]
-        file_symbols = FileSymbols(file.path)
-        self.files[file.path] = file_symbols
+        header, self.files[file.path] = file.tree.header, FileSymbols(file.path)
+        if header is None or not header.loops:
+            return self.collect(file, self.files[file.path])
+        from planc.analysis.configurations import configurations
+
+        plain = self.collect_values(file, self.files[file.path])
+        found = self.configured[file.path] = []
+        for each in configurations(self.resolver, self.project, header, plain):
+            own = FileSymbols(file.path, suffix=each.suffix)
+            for symbol in each.symbols(self.resolver, own):
+                own.symbols[symbol.name] = self.registry[symbol.key] = symbol
+            found.append((each, self.collect(file, own)))
+        self.files[file.path] = found[0][1]
+        return found[0][1]
+
+    def versions(self, file: SourceTree) -> list[FileSymbols]:
+        """Return the symbols of a file in each of its configurations."""
+        first = self.symbols(file)
+        return [symbols for _, symbols in self.configured.get(file.path, ())] or [first]
+
+    def collect_values(self, file: SourceTree, file_symbols: FileSymbols) -> FileSymbols:
+        """Collect what the `for` of a header can use: the file's `let`s and its libraries."""
+        lets = tuple(each for each in file.tree.declarations if isinstance(each, n.Let))
+        only_lets = replace(file, tree=with_fields(file.tree, declarations=lets), stacks=[])
+        return self.collect(only_lets, file_symbols)
+
+    def collect(self, file: SourceTree, file_symbols: FileSymbols) -> FileSymbols:
         broken = any(isinstance(node, n.Broken) for node in file.tree.declarations)
         check_allowances(self.problems, file.tree)
         file_symbols.incomplete = broken or file.incomplete or file.tree.header is None
@@ -191,14 +225,14 @@ class Analyzer:
 
     def declarations(self, file: SourceTree) -> None:
         """Analyse every declaration of a file, including unused ones."""
-        symbols = self.symbols(file)
-        for symbol in symbols.own():
+        versions = self.versions(file)
+        for symbol in (each for symbols in versions for each in symbols.own()):
             _ = symbol.model
-        for symbol in symbols.extension_services:
+        for symbol in (each for symbols in versions for each in symbols.extension_services):
             self.check_extension_cycle(symbol)
         if file.path not in self.checked and self.is_error_free(file):
             self.checked.add(file.path)
-            own = [symbol.key for symbol in symbols.own()]
+            own = [symbol.key for symbols in versions for symbol in symbols.own()]
             check_declarations(self.problems, file.path, own, self.resolver.names.model)
             check_serial_rounds(self.problems, file.tree)
 
@@ -313,7 +347,8 @@ class Analyzer:
 
         symbols = (
             symbol
-            for each in map(self.symbols, file.reach())
+            for used in file.reach()
+            for each in self.versions(used)
             for symbol in (*each.own(), *each.extension_services, *each.groups.values())
         )
         declarations = [*filter(None, (each.model for each in symbols)), *plan.declarations]
@@ -325,9 +360,13 @@ class Analyzer:
         title = self.resolver.plain(header.title, "the title of a plan")
         if not title.strip() and is_in_source(header.title):
             self.problems.report("empty-title", header.title.span, "the title is empty")
-        scenarios = self.scenarios(file, symbols)
+        configured, versions = self.configured.get(file.path, []), self.versions(file)
+        scenarios = tuple(
+            each.of(found) for each, own in configured for found in self.scenarios(file, own)
+        )
+        scenarios = scenarios if configured else self.scenarios(file, symbols)
         allows = [node for node in file.tree.declarations if isinstance(node, n.Allow)]
-        declarations = self.used_declarations(symbols, scenarios)
+        declarations = self.used_declarations(versions, scenarios)
         used = (self.registry[each.key] for each in declarations)
         return m.Plan(
             path=file.path,
@@ -343,7 +382,15 @@ class Analyzer:
             allows=resolve_suppressions(self.resolver, allows),
             uses=tuple(sorted(each.path for each in file.reach() if each is not file)),
             compose_files=tuple(sorted(file.compose_files())),
-            superseded=tuple(each.key for each in used if symbols.newest(each) is not each),
+            superseded=tuple(
+                e.key
+                for e in used
+                if any(v.newest(e) is not e for v in versions)
+                and not any(e in v.groups.values() for v in versions)
+            ),
+            configurations=tuple(
+                tuple((e.name.id, e.text) for e in each.parameters) for each, _ in configured
+            ),
             declarations=declarations,
             scenarios=scenarios,
         )
@@ -373,14 +420,18 @@ class Analyzer:
             seen.setdefault(title, node.title.span)
 
     def used_declarations(
-        self, symbols: FileSymbols, scenarios: tuple[m.Scenario, ...]
+        self, versions: list[FileSymbols], scenarios: tuple[m.Scenario, ...]
     ) -> tuple[m.AnyDeclaration, ...]:
         """Return the declarations that the plan owns or uses, in dependency order."""
-        keys = [symbol.key for symbol in symbols.own()]
+        keys = [symbol.key for symbols in versions for symbol in symbols.own()]
         for each in scenarios:
             keys += [*m.references(each), *each.clusters, *each.mocks]
         own = {each.key for parent in scenarios for each in parent.own_clusters}
         order = dependencies_of(keys, self.registry)
+        # `diff` compares an adjustment with its original.
+        while originals := {e.adjusts for e in order} - {"", *keys}:
+            keys += sorted(originals)
+            order = dependencies_of(keys, self.registry)
         return tuple(
             each
             for each in order

@@ -18,6 +18,7 @@ from planc.diagnostics import Diagnostic, did_you_mean, nearest
 from planc.model.blocks import outside_timelines
 from planc.model.fault_targets import CLIENTS, is_clients
 from planc.syntax import nodes as n
+from planc.syntax.fault_patterns import first_side, with_each
 from planc.syntax.traversal import walk, with_fields
 from planc.vocabulary import FAULTS
 from planc.vocabulary.faults import FaultDefinition
@@ -48,6 +49,12 @@ class FaultResolver:
         definition = FAULTS[node.kind]
         if node.kind in VERSION_CHANGES:
             return upgrade(self.resolver, node, scope)
+        if node.at_once and self.takes_turns(node, scope):
+            message = (
+                "`each of` takes one node after another, but `all at once` takes them together"
+            )
+            self.problems.report("duplicate-setting", node.span, message, help="remove one of them")
+        node = with_each(node)
         scope = scope.with_sides() if has_sides(node) else scope
         targets = tuple(self.target(node.kind, each, scope) for each in node.targets)
         self.check_sides(node, targets)
@@ -62,7 +69,7 @@ class FaultResolver:
             amount=self.amount(node, definition, scope),
             pattern=self.resolver.text(pattern, scope, "the file pattern") if pattern else None,
             duration=self.duration(node, definition, scope),
-            every=self.every(node, targets, scope),
+            every=self.every(node, scope),
             capability=None if definition.capability == "hooks" else definition.capability,
             port=self.port(node, definition),
             trigger=trigger(self, node, links.a if links else targets[0], scope),
@@ -240,22 +247,22 @@ class FaultResolver:
         model = symbol.model if symbol is not None and symbol.kind == "let" else None
         return not (isinstance(model, m.Let) and fits(model.value.type, "duration"))
 
-    def every(
-        self, node: n.Fault, targets: tuple[m.Expression, ...], scope: Scope
-    ) -> m.Expression | None:
+    def every(self, node: n.Fault, scope: Scope) -> m.Expression | None:
         if node.every is None:
             return None
-        first = self.resolver.names.value_of(targets[0]) if targets else None
-        if not (isinstance(first, m.Apply) and first.function == "each"):
-            self.problems.report(
-                "every-without-each",
-                node.every.span,
-                "`every` is the interval between nodes, so it needs `each of`",
-                help=f"write `{node.kind} each of CLUSTER every 2s`",
-            )
         return self.resolver.amount(
             node.every, scope, "duration", "`every`", positive=True, is_drawn=True
         )
+
+    def takes_turns(self, node: n.Fault, scope: Scope) -> bool:
+        """Return whether a fault affects one node after another, so that `every` spaces them."""
+        first = first_side(node)
+        if node.one_by_one or node.kind in VERSION_CHANGES or isinstance(first, n.EachOf):
+            return True
+        if not isinstance(first, n.Name) or not scope.declares(first.id):
+            return False
+        named = self.resolver.names.value_of(self.resolver.analyse(first, scope))
+        return isinstance(named, m.Apply) and named.function == "each"
 
     # --- targets ----------------------------------------------------------------------------------
 

@@ -199,7 +199,7 @@ def imply_workloads(file: FileSymbols, tree: n.File, registry: dict[str, Symbol]
             first_runs.setdefault(name.id, name)
     for name in first_runs.values():
         if name.id in clients and (client := file.exactly(name.id, "client")):
-            workload = _workload_of(client, name, file)
+            workload = _workload_of(client, name, file, _named_target(name.id, tree, file))
             file.implied[name.id, "workload"] = registry[workload.key] = workload
 
 
@@ -217,8 +217,38 @@ def _names_after_run(root: n.Node) -> list[n.Name]:
     return sorted(names, key=lambda each: each.span.start)
 
 
-def _workload_of(client: Symbol, name: n.Name, file: FileSymbols) -> Symbol:
-    targets, span = _targets(client, name.id, file), name.span
+def _named_target(client: str, tree: n.Node, file: FileSymbols) -> _Clusters:
+    """Return a cluster after `on`, if each `run` of a client names one."""
+    found: _Clusters = {}
+    for run in (each for each in walk(tree) if isinstance(each, n.Run)):
+        if any(each.id == client for each in run.workloads):
+            lines = (e for e in run.settings if isinstance(e, n.Setting) and e.word == "nodes")
+            name = next((written_name(each.arguments[0]) for each in lines), "")
+            if not (cluster := file.exactly(name, "cluster")):
+                return {}
+            found = {name: cluster}
+    return found
+
+
+def default_cluster(workload: Symbol, client: n.Node | None) -> n.Name | None:
+    """Return the only cluster that a workload without `on` can mean, or else report it."""
+    file, name = workload.file, written_name(client) if client else ""
+    symbol = file.exactly(name, "client")
+    targets = list(_targets(symbol, name, file)) if symbol else [e.name for e in file.clusters]
+    if len(targets) == 1:
+        return n.Name(workload.span, targets[0])
+    workload.problems.report(
+        "which-target",
+        workload.span,
+        f"the workload `{workload.name}` does not say on which cluster it runs",
+        help=f"write `workload {workload.name} on {next(iter(targets), 'CLUSTER')}`; "
+        "a `run` can name another one with `on`",
+    )
+    return None
+
+
+def _workload_of(client: Symbol, name: n.Name, file: FileSymbols, named: _Clusters) -> Symbol:
+    targets, span = named or _targets(client, name.id, file), name.span
     inherited = file.implied.get((name.id, "workload"))
     if inherited and _still_applies(inherited, targets, file):
         return inherited
@@ -238,6 +268,7 @@ def _workload_of(client: Symbol, name: n.Name, file: FileSymbols) -> Symbol:
 def _still_applies(workload: Symbol, targets: _Clusters, file: FileSymbols) -> bool:
     """Return whether a file keeps the choice of one that it uses, as a hunt's finding must."""
     assert isinstance(workload.node, n.Workload)
+    assert workload.node.cluster is not None
     chosen = workload.file.find(written_name(workload.node.cluster))
     others = [each for each in targets.values() if not chosen or each is not file.newest(chosen)]
     return all(each.file is not file and (each.is_implied or each.is_bundled) for each in others)
@@ -273,6 +304,8 @@ def check_own_clusters(scenario: n.Scenario, file: FileSymbols) -> None:
     own = [each.name.id for each in scenario.body if isinstance(each, n.Cluster)]
     if own:
         for name in _names_after_run(scenario):
+            if _named_target(name.id, scenario, file):
+                continue
             workload, client = (
                 file.implied.get((name.id, "workload")),
                 file.exactly(name.id, "client"),
@@ -281,7 +314,10 @@ def check_own_clusters(scenario: n.Scenario, file: FileSymbols) -> None:
                 client and workload and workload.model and isinstance(workload.node, n.Workload)
             ):
                 continue
-            target, fitting = written_name(workload.node.cluster), _targets(client, name.id, file)
+            target, fitting = (
+                written_name(workload.node.cluster or name),
+                _targets(client, name.id, file),
+            )
             if rivals := [each for each in own if each != target and each in fitting]:
                 client.problems.report(
                     "which-target",

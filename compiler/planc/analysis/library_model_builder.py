@@ -21,5 +21,5 @@ def library(analyzer: Analyzer, path: str) -> m.Library | None:
         path=path,
         title=analyzer.resolver.plain(header.title, "the name of a library"),
         uses=tuple(sorted(each.path for each in file.reach() if each is not file)),
-        declarations=analyzer.used_declarations(analyzer.symbols(file), ()),
+        declarations=analyzer.used_declarations(analyzer.versions(file), ()),
     )

@@ -27,7 +27,7 @@ from planc_vocabulary.measures import MEASURES
 _FAULT_MEASURES = ("recovery",)
 _FAULT_WINDOWS = ("during faults", "before faults", "after heal")
 _NEEDS_CLIENT = "planc does not see the requests of a `command`; use a workload with a `client`"
-NOT_STEPS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster, n.Mock)
+NOT_STEPS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster, n.Mock, n.Workload, n.Client)
 """The lines of a scenario that declare or configure something, and do not run."""
 
 
@@ -59,7 +59,7 @@ class _ScenarioChecker:
         self.body = body
         self.needed = dependencies_of(m.references(scenario), resolver.names.registry)
         self.items = [*m.walk(scenario), *(i for each in self.faults() for i in m.walk(each))]
-        spans = (each.span for each in (node, *self.needed))
+        spans = (node.span, *(each.span for each in self.needed))
         self.has_errors = file.incomplete or self.problems.has_errors_in(spans)
         """The model then lacks a line, so no check may conclude anything from what is absent."""
 

@@ -45,6 +45,8 @@ class _ScenarioResolver:
         self.position = position
         self.body = SettingsBlock(resolver, "the scenario", node.body)
         self.plan_symbols = file
+        self.visible = replace(file, symbols=dict(file.symbols))
+        """The names that its mocks can use, which will include its parameters."""
         self.file = self.with_own_clusters(self.with_own_mocks(file))
         self.scope = Scope(self.file, incomplete=self.body.broken)
 
@@ -59,7 +61,7 @@ class _ScenarioResolver:
         self.body.unique(names, "the scenario declares")
         for line in lines:
             key, analyse = f"{self.position}/{line.name.id}", partial(own_mock, self.resolver)
-            symbol = Symbol(line.name.id, line, file, self.problems, analyse, label=key)
+            symbol = Symbol(line.name.id, line, self.visible, self.problems, analyse, label=key)
             own.symbols[line.name.id] = symbol
             self.resolver.names.registry[symbol.key] = symbol
         return own
@@ -79,6 +81,39 @@ class _ScenarioResolver:
         check_own_clusters(self.node, own)
         return own
 
+    def declare_adjustments(self, columns: list[str]) -> dict[str, str]:
+        """Declare its workloads and clients. Return their keys by those of the originals."""
+        lines: list[n.Workload | n.Client] = [
+            *self.body.every(n.Client),
+            *self.body.every(n.Workload),
+        ]
+        if not lines and not (columns and self.body.every(n.Mock)):
+            return {}
+        from planc.analysis.adjustments import case_parameters, declare_in_scenario
+
+        for kind, word in ((n.Client, "client"), (n.Workload, "workload")):
+            names = (each.name for each in lines if isinstance(each, kind))
+            self.body.unique(names, f"the scenario declares the {word}")
+        registry, own = self.resolver.names.registry, []
+        keys: dict[str, str] = {}
+        if self.file is self.plan_symbols:
+            self.file = self.scope.file = replace(self.file, symbols=dict(self.file.symbols))
+        visible = replace(self.file, symbols=dict(self.file.symbols))
+        for symbol in case_parameters(self.resolver, self.scope, columns, self.position):
+            registry[symbol.key] = visible.symbols[symbol.name] = symbol
+            self.visible.symbols[symbol.name] = symbol
+        for line in lines:
+            files = (self.plan_symbols, visible)
+            symbol, original = declare_in_scenario(self.resolver, line, files, self.position)
+            registry[symbol.key] = symbol
+            own.append(symbol)
+            for file in (visible, self.file):
+                file.symbols[file.label_for(symbol.name, symbol.kind)] = symbol
+            keys |= {original.key: symbol.key} if original else {}
+        for symbol in own:
+            _ = symbol.model
+        return keys
+
     def own_symbols(self) -> list[Symbol]:
         labels = (self.file.label_for(e.name.id, "cluster") for e in self.body.every(n.Cluster))
         return [self.file.symbols[each] for each in labels]
@@ -93,6 +128,8 @@ class _ScenarioResolver:
 
     def model(self) -> m.Scenario:
         loops, cases = self.loops(), self.cases()
+        columns = [*(each.name for each in loops), *(cases.columns if cases else ())]
+        adjusted = self.declare_adjustments(columns)
         own = [each.model for each in self.own_symbols()]
         mocks = [self.file.symbols[each.name.id].model for each in self.body.every(n.Mock)]
         self.scope.nodes = self.node_names()
@@ -121,6 +158,10 @@ class _ScenarioResolver:
             parts=titled_parts(self.body),
             body=scenario_body(self.body, steps, self.scope),
         )
+        if adjusted:
+            from planc.analysis.adjustments import Redirection
+
+            resolved = Redirection(self.resolver, self.file, adjusted, self.position).of(resolved)
         return check_scenario(self.resolver, self.node, resolved, self.file, self.body)
 
     def title(self) -> m.Expression:

@@ -21,7 +21,7 @@ from planc.analysis.protocols import grpc
 from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.symbol_tables import Symbol
-from planc.analysis.tls_settings_resolver import tls_words
+from planc.analysis.tls_settings_resolver import has_tls, tls_words
 from planc.analysis.tolerance_resolver import tolerance
 from planc.syntax import nodes as n
 from planc.vocabulary.keywords import SIGNALS
@@ -118,7 +118,11 @@ class _ServiceResolver:
             copies=files.copies,
             modes=files.modes,
             ports=self.ports,
-            tls=tuple(port.name.id for port in self.declared if port.tls),
+            tls=tuple(
+                port.name.id
+                for port in self.declared
+                if has_tls(self.resolver, port, self.symbol.file)
+            ),
             params=self.params,
             needs=tuple(self.need(each) for each in body.every(n.Needs)),
             ready=self.ready(),

@@ -37,6 +37,7 @@ from planc.analysis.type_compatibility import COMPUTABLE, describe_type, fits
 from planc.analysis.variable_resolver import VariableResolver
 from planc.syntax import nodes as n
 from planc.syntax.fault_loops import is_fault_loop, passes
+from planc.syntax.fault_patterns import as_repetition
 from planc.syntax.traversal import walk
 from planc_vocabulary.measures import LIVE_MEASURES
 
@@ -65,8 +66,22 @@ class StatementResolver:
         check_hidden_measure(self.problems, node, scope)
         if isinstance(node, n.For) and is_fault_loop(node):
             return self.fault_loop(node, scope, context)
+        if isinstance(node, n.Fault) and node.every and not self.faults.takes_turns(node, scope):
+            node = self.repeated(node, node.every, context)
         found = self.statement(node, scope, context)
         return () if found is None else (found,)
+
+    def repeated(self, node: n.Fault, period: n.Expr, context: StatementContext) -> n.Node:
+        """Return the loop that `every` means after a fault whose nodes do not take turns."""
+        if context.ends:
+            return as_repetition(node, period)
+        self.problems.report(
+            "every-without-each",
+            period.span,
+            "`every` repeats this fault until its `run` or `over` ends, but it is in neither",
+            help="put it into `over DURATION { }`, or write `each of` for one node after another",
+        )
+        return node
 
     def fault_loop(self, node: n.For, scope: Scope, context: StatementContext) -> Body:
         """Resolve a loop over declared faults as one loop for each of them."""
@@ -239,6 +254,10 @@ class StatementResolver:
             self.resolver.names.declared(name, scope, "workload") for name in node.workloads
         ]
         found = tuple(workload for workload in workloads if workload)
+        if node.settings:
+            from planc.analysis.adjustments import adjusted_by_run
+
+            found = tuple(adjusted_by_run(self.resolver, node, each, scope) for each in found)
         length = (
             self.positive_duration(node.duration, scope, "the duration of a run")
             if node.duration
@@ -280,7 +299,7 @@ class StatementResolver:
                     node.span,
                     f"this run never ends: it has no duration, and `{reference.name}` has no "
                     "number of operations",
-                    help=f"write `run {reference.name} for 30s`, or `operations N` in the workload",
+                    help=f"write `run {reference.name} for 30s`, or add `with operations 1000`",
                 )
 
     def check_time(self, node: n.At, start: m.Expression, context: StatementContext) -> None:

@@ -13,7 +13,9 @@ from planc.syntax import nodes as n
 _SETTINGS = ("command", "env", "timeout")
 
 
-def suite(body: SettingsBlock, symbol: Symbol, cluster: m.Reference | None) -> m.Suite | None:
+def suite(
+    body: SettingsBlock, symbol: Symbol, cluster: m.Reference | None, outer: Scope
+) -> m.Suite | None:
     resolver, command, timeout = body.resolver, body.setting("command"), body.setting("timeout")
     for line in body.lines:
         if not isinstance(line, n.Broken) and getattr(line, "word", "") not in _SETTINGS:
@@ -32,7 +34,6 @@ def suite(body: SettingsBlock, symbol: Symbol, cluster: m.Reference | None) -> m
         "port": Local("word", "any", fields=ports, what="port"),
         "junit": Local("word", "text"),
     }
-    outer = Scope(symbol.file, {}, incomplete=body.broken)
     scope = outer.inner(words)
     if isinstance(model := resolver.names.model(cluster.key), m.Cluster):
         scope.nodes = {name: [cluster.key] for name in model.node_names}

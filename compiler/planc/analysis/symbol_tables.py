@@ -86,6 +86,8 @@ class Symbol:
     """The ports that a Compose file or an extension gives a cluster."""
     is_implied: bool = False
     """Whether it is a default, which no plan spells out."""
+    owner: FileSymbols | None = None
+    """The file that declares an adjustment. Its `file` then has the names of the original."""
     _model: m.Declaration | None = None
     _links: tuple[str, ...] | None = None
     _state: str = "new"
@@ -96,7 +98,7 @@ class Symbol:
 
     @property
     def key(self) -> str:
-        return f"{self.file.path}#{self.label or self.name}"
+        return (self.owner or self.file).key_of(self.label or self.name)
 
     @property
     def origin(self) -> str:
@@ -192,6 +194,11 @@ class FileSymbols:
     """The default clusters and workloads, by their name in this file and their kind."""
     placed_services: set[str] = field(default_factory=set)
     """The keys of the services that a cluster of this file or of its libraries runs."""
+    suffix: str = ""
+    """The end of each key, if this is one of a plan's configurations."""
+
+    def key_of(self, label: str) -> str:
+        return f"{self.path}#{label}{self.suffix}"
 
     def label_for(self, name: str, kind: str) -> str:
         """Return the place in `symbols` of a declaration."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from planc import model as m
+from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.symbol_tables import FileSymbols
@@ -15,6 +16,13 @@ def tls_words(file: FileSymbols) -> dict[str, Local]:
     if file.find("tls") is not None:
         return {}
     return {"tls": Local("word", "any", fields=tuple(FILES), what="TLS file")}
+
+
+def has_tls(resolver: ExpressionResolver, port: n.Port, file: FileSymbols) -> bool:
+    """Return whether a port uses TLS. Its condition may depend on the plan's configuration."""
+    if port.when is None:
+        return port.tls
+    return bool(resolver.constant(port.when, Scope(file), "bool", "the condition of a port"))
 
 
 def client_tls(body: SettingsBlock, scope: Scope) -> m.ClientTls | None:

@@ -22,6 +22,9 @@ def upgrade(resolver: ExpressionResolver, node: n.Fault, scope: Scope) -> m.Faul
             "`every` is the interval between two nodes, but `all at once` has none",
             help="remove one of the two",
         )
+    for option in filter(None, (node.duration, node.port, node.trigger)):
+        message = "a change of version takes only `one by one`, `all at once` and `every`"
+        resolver.problems.report("bad-upgrade", option.span, message, help="remove this part")
     every = version = None
     if node.every is not None:
         every = resolver.amount(

@@ -5,11 +5,10 @@ target nodes.
 from __future__ import annotations
 
 from planc import model as m
-from planc.analysis import constant_folding
 from planc.analysis.call_resolver import CallResolver
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.generator_source_resolver import resolve_value_source
-from planc.analysis.implied_declarations import is_port_ambiguous
+from planc.analysis.implied_declarations import default_cluster, is_port_ambiguous
 from planc.analysis.operation_checks import check_workload_settings
 from planc.analysis.parameter_defaults import check_generated
 from planc.analysis.scope import Scope
@@ -23,28 +22,33 @@ from planc_vocabulary.operation_verbs import LOCAL_READ, STEPS, VERBS, canonical
 from planc_vocabulary.protocols import get_protocol
 
 
-def workload(resolver: ExpressionResolver, symbol: Symbol) -> m.Workload | m.Suite | None:
+def workload(
+    resolver: ExpressionResolver, symbol: Symbol, outer: Scope | None = None
+) -> m.Workload | m.Suite | None:
     """Resolve a workload. Return None if its cluster or its client is unknown."""
     assert isinstance(symbol.node, n.Workload)
-    return _WorkloadResolver(resolver, symbol, symbol.node).model()
+    return _WorkloadResolver(resolver, symbol, symbol.node, outer).model()
 
 
 class _WorkloadResolver:
-    def __init__(self, resolver: ExpressionResolver, symbol: Symbol, node: n.Workload) -> None:
+    def __init__(
+        self, resolver: ExpressionResolver, symbol: Symbol, node: n.Workload, outer: Scope | None
+    ) -> None:
         self.resolver = resolver
         self.problems = resolver.problems
         self.symbol = symbol
         self.node = node
         self.body = SettingsBlock(resolver, f"the workload `{symbol.name}`", node.body)
-        self.scope = Scope(symbol.file, {}, incomplete=self.body.broken)
+        self.scope = Scope(symbol.file, {}, outer, incomplete=self.body.broken)
         self.subscribers: tuple[m.Subscribers, ...] = ()
 
     def model(self) -> m.Workload | m.Suite | None:
-        cluster = self.resolver.names.declared(self.node.cluster, self.scope, "cluster")
+        named = self.node.cluster or default_cluster(self.symbol, self.body.setting("client"))
+        cluster = self.resolver.names.declared(named, self.scope, "cluster") if named else None
         if self.body.settings("command"):
             from planc.analysis.suite_resolver import suite
 
-            return suite(self.body, self.symbol, cluster)
+            return suite(self.body, self.symbol, cluster, self.scope)
         for line in self.body.settings("env"):
             message = f"`env` applies to a `command`, but {self.body.what} has none"
             self.body.missing("client-or-command", line.span, message, "remove this line")
@@ -354,8 +358,4 @@ class _WorkloadResolver:
             line.size, self.scope, "size", "the size of a value", positive=True, is_drawn=True
         )
         low, high = (size.low, size.high) if isinstance(size, m.Interval) else (size, None)
-        if constant_folding.number_of(low) is None and size.type != "any":
-            self.problems.report(
-                "not-constant", line.size.span, "the size of a value must be known at compile time"
-            )
         return m.Values(span=line.span, form="size", low=low, high=high)

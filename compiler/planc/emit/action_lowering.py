@@ -212,6 +212,9 @@ class Actions:
             )
         if node.port is not None:
             return planc("on_port", Constant(node.port), self.inject(node.changed(port=None)))
+        if node.every is not None and FAULTS[node.name].category not in ("node", "pod"):
+            once = self.inject(node.changed(every=None))
+            return planc("in_turns", self.exprs.number(node.every), once)
         arguments = self.fault_arguments(node)
         if FAULTS[node.name].function:
             return planc(node.name, *arguments)

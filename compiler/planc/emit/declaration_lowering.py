@@ -253,6 +253,7 @@ class Declarations:
         args += self.exprs.options(absent_when=node.absent_when)
         args += durations(timeout=node.timeout, lease=node.lease) + constants({"route": node.route})
         args += [keyword("headers", headers(self.exprs, node.headers))] if node.headers else []
+        args += self.numbers(timeout=node.timeout_of_case)
         args += self.pairs("connect", node.connect)
         args += self.exprs.options(isolation=node.isolation)
         args += [keyword("token", self.token(node, node.token))] if node.token else []

@@ -94,7 +94,7 @@ def view(
     # The module of a used plan holds its tests, so its declarations are inlined.
     inlined = {plan.path, *(path for path in plan.uses if not place(path))}
     names, libraries = name_with_libraries(inlined, plan.declarations, shared=False)
-    own = tuple(each for each in plan.declarations if is_defined_with(inlined, each))
+    own = tuple(e for e in plan.declarations if is_defined_with(inlined, e) or e.is_inline)
     module = _PlanModule(plan, names, own, states_facts, load_libraries(libraries, place))
     return module.view(name_tests(names, plan.scenarios))
 
@@ -131,7 +131,9 @@ class ModuleBuilder:
         self.path = path
         self.title = title
         self.names = names
-        self.declarations = declarations
+        self.declarations = tuple(each for each in declarations if not each.is_inline)
+        loads = (each for each in declarations if isinstance(each, m.Workload | m.Suite))
+        names.inline |= {each.key: each for each in loads if each.is_inline}
         self.start = start
         self.marks = SourceMarks(path)
         self.exprs = Expressions(names)
@@ -157,8 +159,13 @@ class ModuleBuilder:
         comment = self.marks.comment(node)
         return Block(tuple(lay_out(Statement(code, f"{name} = ", comment=comment))))
 
+    def names_inside(self, node: m.Item) -> Names:
+        keys = list(m.references(node))
+        loads = tuple(self.names.inline.get(key) for key in keys)
+        return self.names.inside((*keys, *m.references(loads)))
+
     def fault(self, node: m.FaultDeclaration) -> list[str]:
-        local = self.names.inside(m.references(node))
+        local = self.names_inside(node)
         parameters = [local.allocate(each, identifier(each)) for each in node.parameters]
         typed = [f"{each}: planc.Expr" for each in parameters]
         name = self.names.allocate(node.key, identifier(node.name))
@@ -208,7 +215,7 @@ class _PlanModule(ModuleBuilder):
         return lay_out(Statement(spread(planc("plan", *arguments)), "PLAN = ", comment=comment))
 
     def scenario(self, node: m.Scenario, test: str) -> Block:
-        local = self.names.inside(m.references(node))
+        local = self.names_inside(node)
         columns = [*(loop.name for loop in node.loops), *(node.cases.columns if node.cases else ())]
         parameters = {each: local.allocate(each, identifier(each)) for each in columns}
         comment = self.marks.comment(node)

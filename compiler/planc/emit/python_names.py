@@ -50,6 +50,8 @@ class Names:
     def __init__(self, taken: Iterable[str] = ()) -> None:
         self._taken: set[str] = set(taken)
         self._given: dict[str, str] = {}
+        self.inline: dict[str, m.Workload | m.Suite] = {}
+        """The workloads that are defined in their `run`, by their keys."""
         self._numbers: dict[str, int] = {}
         """The last numeric suffix that was used for each requested name."""
 
@@ -118,9 +120,7 @@ def _key_of(bind: m.Bind) -> str:
 
 def name_tests(names: Names, scenarios: Iterable[m.Scenario]) -> tuple[str, ...]:
     """Name the tests of a plan in order. The declarations must be named already."""
-    return tuple(
-        names.allocate(f"test {each.name}", _test_name_for(each.title)) for each in scenarios
-    )
+    return tuple(names.allocate(f"test {each.name}", _test_name_for(each)) for each in scenarios)
 
 
 def name_all(plan: m.Plan) -> tuple[Names, tuple[str, ...]]:
@@ -182,10 +182,11 @@ def exported_name(name: str) -> str:
     return plain if plain == name else f"{plain.rstrip('_')}_{short_hash(name)}"
 
 
-def _test_name_for(title: m.Expression) -> str:
-    match title:
-        case m.Constant(value=str() as text):
-            return name_of_test(text)
-        case m.Template(parts=parts):
-            return name_of_test(" ".join(part for part in parts if isinstance(part, str)))
-    return name_of_test("")
+def _test_name_for(scenario: m.Scenario) -> str:
+    """A long title is cut, but never the configuration at its end."""
+    title, label = scenario.title, scenario.configuration
+    parts = title.parts if isinstance(title, m.Template) else (getattr(title, "value", ""),)
+    text = " ".join(part for part in parts if isinstance(part, str))
+    if not label:
+        return name_of_test(text)
+    return name_of_test(text.removesuffix(f" ({label})")) + name_of_test(label).removeprefix("test")

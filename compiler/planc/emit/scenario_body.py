@@ -225,7 +225,7 @@ class ScenarioBodyWriter:
 
     def timeline(self, node: m.Run | m.Over, depth: int) -> None:
         if isinstance(node, m.Run):
-            arguments = [Argument(self.exprs.lower(workload)) for workload in node.workloads]
+            arguments = [Argument(self.workload(each)) for each in node.workloads]
             if node.until is not None:
                 arguments.append(keyword("until", observed(self.exprs, node.until)))
             arguments += self.given(seconds=node.duration) + self.given(rate=node.rate)
@@ -245,6 +245,11 @@ class ScenarioBodyWriter:
         self.enter(outer)
         if not node.body:
             self.lines.append(INDENT * (depth + 1) + "pass")
+
+    def workload(self, reference: m.Reference) -> Code:
+        if (inline := self.module.inline.get(reference.key)) is not None:
+            return Declarations(self.exprs, self.marks).lower(inline)
+        return self.exprs.lower(reference)
 
     def given(self, **values: m.Expression | None) -> list[Argument]:
         return [keyword(name, self.exprs.number(value)) for name, value in values.items() if value]

@@ -64,7 +64,7 @@ PLANC = frozenset(
         "for_good", "on_port", "at_step", "succeeds", "answers", "fails", "times_out",
         "every_illegal_transition_is_refused", "matches_schema", "during_faults",
         "outside_faults", "before_faults", "after_heal", "between_marks", "scenario", "cases",
-        "marked_row", "cell", "exact_number",
+        "marked_row", "case_value", "in_turns", "cell", "exact_number",
         "compose", "for_values", "library", "inject", "quantity", "sql", "param", "env",
     }
 )  # fmt: skip

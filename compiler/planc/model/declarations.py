@@ -30,6 +30,12 @@ from planc_vocabulary.port_selection import declares
 class Declaration(Item):
     key: str
     name: str
+    is_own: bool = False
+    """Whether only one scenario or one `run` has it, as with a workload that it adjusts."""
+    adjusts: str = ""
+    """The key of the declaration of which it is such a version."""
+    is_inline: bool = False
+    """Whether a `run` declares it, so that it can use the variables of that block."""
 
 
 class Let(Declaration):
@@ -341,6 +347,8 @@ class Client(Declaration):
     has_sessions: bool = False
     """Whether `lease` is the timeout of a session, to which the locks belong."""
     timeout: float | None = None
+    timeout_of_case: Expression | None = None
+    """The timeout, if a scenario's parameter decides it."""
     route: str | None = None
     headers: tuple[tuple[Expression, Expression], ...] = ()
     connect: tuple[tuple[str, Expression], ...] = ()

@@ -73,6 +73,8 @@ class Scenario(Item):
     """A string, or a template over the columns and loops."""
     name: str
     """The title as written, including braces. It is unique within the plan."""
+    configuration: str = ""
+    """The values of the plan's parameters, such as "tls = true". The title ends with them."""
     loops: tuple[Loop, ...] = ()
     cases: Cases | None = None
     covers: tuple[str, ...] = ()
@@ -139,6 +141,8 @@ class Plan(Part):
     """The sorted paths of all other files that the plan depends on."""
     superseded: tuple[str, ...] = ()
     """The keys of the clusters among its declarations that an extension replaces."""
+    configurations: tuple[tuple[tuple[str, str], ...], ...] = ()
+    """The name and the text of each parameter of each configuration, if it has a `for`."""
     compose_files: tuple[str, ...] = ()
     """The sorted paths of the Compose files that it reads."""
     declarations: tuple[AnyDeclaration, ...]

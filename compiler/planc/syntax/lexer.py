@@ -45,6 +45,7 @@ _NAMES_WHEN_CALLED = frozenset(
         "MOVE",
         "INJECT",
         "STRESS",
+        "EVERY",
     }
 )
 """Keywords that are names before `(`, so that older plans with such faults or operations parse."""

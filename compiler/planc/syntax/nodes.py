@@ -348,6 +348,8 @@ class Run(Node):
     until: Expr | CallOutcome | None = None
     """The stop condition. If it is set, `duration` is its deadline."""
     xfail: KnownBug | None = None
+    settings: tuple[Node, ...] = ()
+    """The lines of a workload that it gives, apart from a steady rate."""
 
 
 class Over(Node):
@@ -566,6 +568,7 @@ class Fault(Node):
     at_once: bool = False
     port: Name | None = None
     trigger: Trigger | None = None
+    one_by_one: bool = False
 
 
 class FaultCall(Node):
@@ -759,6 +762,8 @@ class Port(Node):
     name: Name
     number: Number
     tls: bool = False
+    when: Expr | None = None
+    """The condition under which it uses TLS."""
 
 
 class Ports(Node):
@@ -1097,8 +1102,8 @@ class Client(Node):
 
 class Workload(Node):
     name: Name
-    cluster: Name | Attribute
-    body: tuple[Setting | Rate | Mix | Keys | Values | Subscribers | Broken, ...]
+    cluster: Name | Attribute | None
+    body: tuple[Node, ...]
 
 
 class FaultDeclaration(Node):
@@ -1149,7 +1154,7 @@ class ForEach(Node):
 class Scenario(Node):
     title: Text
     loops: tuple[ForEach, ...]
-    body: tuple[Setting | Ids | Cases | Allow | Cluster | Statement, ...]
+    body: tuple[Setting | Ids | Cases | Allow | Cluster | Workload | Client | Statement, ...]
 
 
 Statement = (
@@ -1167,6 +1172,7 @@ class Header(Node):
     kind: str
     title: Text
     body: tuple[Setting | Ids | Broken, ...] = ()
+    loops: tuple[ForEach, ...] = ()
 
 
 class Use(Node):

@@ -73,6 +73,7 @@ module.exports = grammar({
   // first. This parser tries both, and keeps the reading with which the line is complete.
   conflicts: $ => [
     [$.exec_call, $.soft_name],
+    [$.keys],
     [$.python_call, $.soft_name],
     [$.client_token, $.soft_name],
     [$._range, $._binary_sum],

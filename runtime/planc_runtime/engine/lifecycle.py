@@ -54,6 +54,7 @@ from planc_runtime.history.session_links import write_links
 from planc_runtime.interfaces.external_nodes import HandsBack
 from planc_runtime.interfaces.targets import ManagesPods
 from planc_runtime.plan.scenario import bound
+from planc_runtime.plan.variables import begin_case
 from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioVerdict
@@ -143,6 +144,7 @@ class Lifecycle:
         record_error(summary, self.recorder.notes, error, self.config.declaration)
 
     async def _set_up(self, parameters: Mapping[str, Any]) -> None:
+        begin_case(parameters.get(name) for name in self.config.declaration.columns)
         """Start the mocks and then all clusters, unless the backend lacks a required fault."""
         self.recorder.emit(
             "scenario", phase="setup", title=self.recorder.summary.title, seed=self.config.seed

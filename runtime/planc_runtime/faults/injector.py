@@ -44,10 +44,12 @@ from planc_runtime.faults.target_resolver import (
     Targets,
     check_counts,
     drawn,
+    is_rolling,
     resolve_nodes,
     resolve_targets,
     seconds_of,
     targets_of,
+    turn_of,
 )
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import installed
@@ -72,8 +74,6 @@ from planc_runtime.plan.actions import (
 from planc_runtime.plan.ambiguous_names import stable_text
 from planc_runtime.plan.expr import Expr, NamedValue, let, value_of
 from planc_runtime.plan.fault_formatting import applied_text
-from planc_runtime.plan.node_targets import NodeGroup
-from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing, NotNodes, WrongItems
 from planc_runtime.plan.upgrades import Upgrade
 from planc_runtime.plan.value_range_checks import check_limit
@@ -470,7 +470,7 @@ class FaultInjector:
             )
             pending.complete(entry)
             return
-        if _is_rolling(fault):
+        if is_rolling(fault):
             rolling = self._rolling(fault, targets, stated_duration, rng, entry)
             await self._run_or_spawn(fault, rolling)
             return
@@ -521,7 +521,7 @@ class FaultInjector:
         nodes = targets.sides[0]
         for number, node in enumerate(nodes, start=1):
             began = self._context.now()
-            turn = Targets(((node,), *targets.sides[1:]), targets.amounts)
+            turn = turn_of(node, fault, targets, self._context, self._topology, rng)
             injected = await self._inject(fault, turn, rng)
             entry.progress = f"it had reached {number} of {len(nodes)} nodes"
             if number == len(nodes):
@@ -649,14 +649,6 @@ def _may_start_node(action: Action) -> bool:
         case Pick():
             return any(_may_start_node(e) for choice in action.choices for e in choice.actions)
     return True
-
-
-def _is_rolling(fault: Fault) -> bool:
-    target = fault.targets[0] if fault.targets else None
-    while isinstance(target, NamedValue):
-        target = target.known
-    is_each = isinstance(target, NodeGroup | NodeSet) and target.how == "each"
-    return fault.every is not None or is_each
 
 
 def _is_permanent(fault: Fault) -> bool:

@@ -13,7 +13,7 @@ from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopolog
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.comparisons import Range
-from planc_runtime.plan.expr import Expr, describe, subexpressions, value_of
+from planc_runtime.plan.expr import Expr, NamedValue, describe, subexpressions, value_of
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.node_targets import (
     AnyOf,
@@ -24,6 +24,7 @@ from planc_runtime.plan.node_targets import (
     is_mock,
     nodes_in,
 )
+from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing, Scope, WrongItems
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
@@ -62,6 +63,36 @@ async def resolve_targets(
         await context.observed()
 
 
+def is_rolling(fault: Fault) -> bool:
+    """Return whether the nodes of a fault's first side take turns."""
+    target = next(iter(targets_of(fault)), None)
+    while isinstance(target, NamedValue):
+        target = target.known
+    is_each = isinstance(target, NodeGroup | NodeSet) and target.how == "each"
+    return not _is_others(target) and (fault.every is not None or is_each)
+
+
+def turn_of(
+    node: FaultTarget,
+    fault: Fault,
+    targets: Targets,
+    context: Evaluator,
+    topology: FaultTopology,
+    rng: Random,
+) -> Targets:
+    """Return the sides of a fault while it is the turn of one node of its first side."""
+    rest = list(zip(targets_of(fault), targets.sides, strict=True))[1:]
+    named = (each for target, side in rest if not _is_others(target) for each in side)
+    taken = [each for each in (node, *named) if not each.is_mock]
+    sides = (
+        resolve_nodes(target, context, topology, rng, taken)
+        if _is_others(target)
+        else tuple(each for each in side if each is not node) or side
+        for target, side in rest
+    )
+    return Targets(((node,), *sides), targets.amounts)
+
+
 def targets_of(fault: Fault) -> list[Expr]:
     if fault.links is not None:
         return [t for t in (fault.links.first, fault.links.second) if t is not None]
@@ -98,7 +129,9 @@ def _resolve(
     found: dict[int, tuple[FaultTarget, ...]] = {}
     # Explicit targets are resolved first, because `others` means the remaining nodes.
     for position, target in sorted(enumerate(targets), key=lambda pair: _is_others(pair[1])):
-        taken = [node for side in found.values() for node in side if not node.is_mock]
+        # Where the nodes take turns, `others` stands beside one of them at a time.
+        beside = found | {0: found[0][:1]} if _is_others(target) and is_rolling(fault) else found
+        taken = [node for side in beside.values() for node in side if not node.is_mock]
         found[position] = resolve_nodes(target, context, topology, rng, taken, began)
     sides = tuple(found[position] for position in range(len(targets)))
     for target, side in zip(targets, sides, strict=True):
@@ -163,5 +196,5 @@ def seconds_of(duration: Any, context: Evaluator, rng: Random) -> float | None:
     return check_limit(limits.TIME_BOUND, float(found))
 
 
-def _is_others(target: Expr) -> bool:
+def _is_others(target: Expr | None) -> bool:
     return any(isinstance(each, Others) for each in subexpressions(target))

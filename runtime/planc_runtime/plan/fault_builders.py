@@ -148,6 +148,13 @@ def on_port(port: str, fault: Action) -> Action:
     return replace(fault, port=port)
 
 
+def in_turns(every: Any, fault: Action) -> Action:
+    """Inject a fault into one node of its first side after another, at an interval in seconds."""
+    if not isinstance(fault, Fault):
+        raise TypeError("only a fault can take its nodes in turns")
+    return replace(fault, every=every)
+
+
 def at_step(
     fault: Action,
     moment: str,

@@ -6,13 +6,13 @@ is therefore a `Variable`, which gets its value later.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.plan.actions import Action, Sequence_, Step
-from planc_runtime.plan.expr import ErrorExpr, Expr, Field, NamedValue, describe
+from planc_runtime.plan.expr import ErrorExpr, Expr, Field, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.status_reads import parts_of
@@ -190,3 +190,33 @@ def choice(name: str, value: Any) -> Expr:
 def once(named: Expr) -> Expr:
     """Use a name that depends on a `choice` in a statement."""
     return Once(named, named.describe())
+
+
+_CASE: list[Any] = []
+"""The parameters of the running test, for the declarations of its scenario.
+
+A mock starts before the scenario's function, and a client is used in other tasks, threads and
+forks, so the values cannot be passed as arguments. A process runs one test at a time.
+"""
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class CaseValue(Expr):
+    position: int
+
+    def value(self, scope: Scope) -> Any:
+        if self.position >= len(_CASE):
+            raise Missing(f"this test has no {self.describe()}")
+        return value_of(_CASE[self.position], scope)
+
+    def describe(self) -> str:
+        return f"parameter {self.position + 1}"
+
+
+def case_value(position: int) -> Expr:
+    """Read a parameter of the running test. The first one has the position 0."""
+    return CaseValue(position)
+
+
+def begin_case(values: Iterable[Any]) -> None:
+    _CASE[:] = values

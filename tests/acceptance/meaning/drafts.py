@@ -474,7 +474,9 @@ class Draft:
         body = self.block(place.inner(is_timed=True, nodes=("n1", "n2")))
         period = self.next_slot(start)
         length = self.ticks(2 * (self.time - start) // TICK)
-        return [braces(f"over {length}", braces(f"repeat every {period}", *body))]
+        return [
+            braces(f"over {length}", braces(f"{'repeat ' * (len(body) % 2)}every {period}", *body))
+        ]
 
     def awaited_change(self, place):
         node, name = self.choice(place.nodes), self.name()

@@ -77,6 +77,7 @@ class LoadDraft(Draft):
             lines.append(f"at {self.ticks(tick)} {self.choice(('crash', 'pause'))} web")
             tick, self.has_fault = tick + 2, True
         head = f"run {', '.join(workloads)} for {self.ticks(tick + self.choice((1, 1, 3)))}"
+        head += " with timeout 700ms" * (tick % 3 == 0)
         return braces(head, *lines) if lines else head
 
     def refusals(self, length: int, workloads: list[str]) -> str:

@@ -271,8 +271,9 @@ class StatementChecker:
         evaluate = evaluator.side if len(targets) > 1 else evaluator.value
         values = [evaluate(target, names) for target in targets]
         sides = [as_nodes(value) for value in values]
+        takes_turns = fault.every or getattr(targets[0], "function", "") == "each"
         for target, value, nodes in zip(targets, values, sides, strict=True):
-            if isinstance(target, m.Apply) and target.function == "others":
+            if isinstance(target, m.Apply) and target.function == "others" and not takes_turns:
                 self._check_others(target.span, sides)
             if (
                 require_nodes(self.findings, value, target.span)

@@ -69,4 +69,5 @@ def _comparison_key(scenario: m.Scenario) -> Any:
     own = tuple(each.changed(key="", name="") for each in scenario.own_clusters)
     own += tuple(each.changed(key="") for each in scenario.own_mocks)
     settings = (scenario.stress, scenario.only_on, tuple(name for name, _ in scenario.skip_on))
-    return shape((scenario.loops, scenario.cases, own, scenario.clusters, settings, scenario.body))
+    parts = (scenario.loops, scenario.cases, own, scenario.clusters, settings, scenario.body)
+    return scenario.configuration, shape(parts)

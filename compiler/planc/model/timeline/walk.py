@@ -265,7 +265,8 @@ class _Walk(Generic[V]):
             timed.duration = self._amount(fault.duration, timed.values, guess)
         if timed.block is not None or fault.trigger is not None:
             return ZERO
-        if fault.every is None and not any(_is_call(each, "each") for each in fault.targets):
+        sides = (fault.links.a,) if fault.links else fault.targets
+        if fault.every is None and not any(_is_call(each, "each") for each in sides):
             return timed.duration or ZERO
         # The fault affects one node after another.
         count = timed.values.target_count(fault)

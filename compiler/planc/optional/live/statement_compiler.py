@@ -80,7 +80,7 @@ class PlanSnapshot:
         tests = name_all(self.model)[1] if self.model else ()
         if function not in tests:
             raise CompileError(f"error: `{self.path}` no longer has this scenario")
-        span = self._scenarios[tests.index(function)].span
+        span = self._scenarios[tests.index(function) % len(self._scenarios)].span
         return self._compiler(self._text[span.start : span.end].removesuffix("}"))
 
     def starting(self, clusters: Sequence[str], settings: str = "") -> StatementCompiler:

@@ -51,7 +51,7 @@ class Values:
             path=self.document.path,
             line=1,
             title="",
-            declarations=self.analyzer.used_declarations(self.symbols, (model,)),
+            declarations=self.analyzer.used_declarations([self.symbols], (model,)),
             scenarios=(model,),
         )
         source_text = SourceText({"": positioned.chunk.source})

@@ -191,7 +191,7 @@ class SyntaxPrinter:
             case n.Nodes(count=count, service=service, label=None, zone=None, spare=False):
                 return f"nodes {text(count)} of {text(service)}"
             case n.Workload(name=workload, cluster=loaded, body=settings):
-                head = f"workload {text(workload)} on {text(loaded)} {{"
+                head = f"workload {text(workload)}{self._clauses({'on': loaded})} {{"
                 return "\n".join((head, *map(text, settings), "}"))
             case n.Setting(word="client", arguments=(client,)):
                 # Without indentation, it would be parsed as the plan's next declaration.

@@ -55,7 +55,9 @@ class Declarations(Statements):
         return value
 
     def plan_header(self, span: Span, children: Children) -> n.Header:
-        return n.Header(span, "plan", children[0], tuple(children[1:]))
+        title, *rest = children
+        loops = tuple(each for each in rest if isinstance(each, n.ForEach))
+        return n.Header(span, "plan", title, tuple(rest[len(loops) :]), loops)
 
     def use(self, span: Span, children: Children) -> n.Use | n.UseStack:
         path, files, profiles, without, alias = children
@@ -104,7 +106,6 @@ class Declarations(Statements):
 
     service = node_with_items(n.Service, after=1)
     ports = node_with_items(n.Ports)
-    port = node(n.Port)
     source_wheel = node(n.Source, "wheel")
     source_package = node(n.Source, "package")
     source_path = node(n.Source, "path")
@@ -137,9 +138,9 @@ class Declarations(Statements):
         path, source, mode = children
         return n.FileLine(span, path, None, source, mode)
 
-    def tls_port(self, span: Span, children: Children) -> n.Port:
-        name, number = children
-        return n.Port(span, name, number, tls=True)
+    def port(self, span: Span, children: Children) -> n.Port:
+        name, number, tls, when = children
+        return n.Port(span, name, number, tls is not None, when)
 
     def needs_binary(self, span: Span, children: Children) -> n.Needs:
         sources = tuple(child for child in children if isinstance(child, n.Source))

@@ -7,7 +7,7 @@ from typing import Any, Literal
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import with_fields
-from planc.syntax.tree_builder.base import Children
+from planc.syntax.tree_builder.base import Children, Option
 from planc.syntax.tree_builder.expectations import Expectations
 from planc.syntax.tree_builder.plain_rules import node, node_with_items, sequence
 from planc_vocabulary.overlaps import ADVISORY
@@ -17,9 +17,6 @@ class Statements(Expectations):
     block = sequence
     known_bug = node(n.KnownBug)
     over = node(n.Over)
-    repeat_times = node(n.RepeatTimes)
-    repeat_every = node(n.RepeatEvery)
-    for_loop = node(n.For)
     when = node(n.When)
     wait = node(n.Wait)
     mark = node(n.Mark)
@@ -45,12 +42,28 @@ class Statements(Expectations):
         return n.CallStatement(span, *_with_poll(children[0]))
 
     def run(self, span: Span, children: Children) -> n.Run:
-        *workloads, duration, rate, mark, body = children
-        return n.Run(span, tuple(workloads), duration, rate, body or (), xfail=mark)
+        *parts, mark, body = children
+        names = tuple(each for each in parts if isinstance(each, n.Name))
+        rest = parts[len(names) :]
+        rates = (Option("rate", e.span, e) for e in rest if isinstance(e, n.Rate))
+        values = self.options([*(each for each in rest if isinstance(each, Option)), *rates])
+        until, duration = values.get("until") or (None, values.get("duration"))
+        if until and "duration" in values:
+            message = "a run lasts `for` a duration, or `until` a condition holds, but not both"
+            help = "remove `for`; `within` is the longest that the run can take"
+            self.report("PLC0141", values["duration"].span, message, help=help)
+        rate = values.get("rate")
+        steady = rate.start if rate and rate.end is None else None
+        lines = (each for each in rest if isinstance(each, n.Node))
+        settings = tuple(each for each in lines if not (steady and isinstance(each, n.Rate)))
+        return n.Run(span, names, duration, steady, body or (), until, mark, settings)
 
-    def run_until(self, span: Span, children: Children) -> n.Run:
-        *workloads, until, within, rate, mark, body = children
-        return n.Run(span, tuple(workloads), within, rate, body or (), _wait_condition(until), mark)
+    def repeat_every(self, span: Span, children: Children) -> n.RepeatEvery:
+        period, body = children
+        return n.RepeatEvery(span, period, body if isinstance(body, tuple) else (body,))
+
+    def run_until(self, span: Span, children: Children) -> Option:
+        return Option("until", span, (_wait_condition(children[0]), children[1]))
 
     def at(self, span: Span, children: Children) -> n.At:
         when, body = children
@@ -77,13 +90,13 @@ class Statements(Expectations):
         braces = isinstance(body, tuple)
         return n.Weighted(span, weight, body if braces else (body,), braces)
 
-    def repeat_together(self, span: Span, children: Children) -> n.RepeatTimes:
-        times, body = children
-        return n.RepeatTimes(span, times, body, together=True)
+    def repeat_times(self, span: Span, children: Children) -> n.RepeatTimes:
+        times, together, body = children
+        return n.RepeatTimes(span, times, body, together=together is not None)
 
-    def for_together(self, span: Span, children: Children) -> n.For:
-        name, values, body = children
-        return n.For(span, name, values, body, together=True)
+    def for_loop(self, span: Span, children: Children) -> n.For:
+        name, values, together, body = children
+        return n.For(span, name, values, body, together=together is not None)
 
     def find_largest(self, span: Span, children: Children) -> n.For:
         name, values, body = children

@@ -36,6 +36,11 @@ _IGNORED = {
     "node_services",
     "counted",
     "is_implied",
+    "is_own",
+    "adjusts",
+    "is_inline",
+    "configuration",
+    "configurations",
     "original",
     "has_over",
     "is_http_status",
@@ -44,7 +49,7 @@ _IGNORED = {
     "accepts",
     "is_checked",
 }
-_OMITTED_IF_EMPTY = {"poll", "is_poll", "interval", "defaults", "own_mocks"}
+_OMITTED_IF_EMPTY = {"poll", "is_poll", "interval", "defaults", "own_mocks", "timeout_of_case"}
 """A plan that does not use these keeps the digests that its `allow change-...` lines name."""
 _UNORDERED = {
     "env",

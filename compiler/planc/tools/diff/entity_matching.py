@@ -12,6 +12,7 @@ from itertools import count
 from typing import Generic, TypeVar
 
 from planc import model as m
+from planc.tools.diff.adjustment_comparison import identify_adjustments
 from planc.tools.diff.canonical_form import Canonicalizer, Form, ordered
 from planc.tools.diff.revision_snapshot import Revision
 from planc.tools.diff.statement_pairing import SAME, pair
@@ -173,7 +174,11 @@ class _DeclarationMatcher:
 
     def shared(self, side: Revision, which: int) -> dict[str, m.AnyDeclaration]:
         """Return the top-level declarations, without those of single scenarios."""
-        return {k: each for k, each in side.declarations.items() if k not in self.own[which]}
+        return {
+            k: each
+            for k, each in side.declarations.items()
+            if k not in self.own[which] and not each.is_own
+        }
 
     def pairs(self) -> list[tuple[m.AnyDeclaration, m.AnyDeclaration]]:
         unmatched = self.left
@@ -193,6 +198,7 @@ class _DeclarationMatcher:
             side.ids |= {key: next(self.numbers) for key in rest if key not in side.ids}
         for side, keys in zip((self.old, self.new), self.own, strict=True):
             side.ids |= dict.fromkeys(keys, -1)
+        identify_adjustments(self.old, self.new)
         found = [(self.old.declarations[a], self.new.declarations[b]) for a, b in unmatched.found]
         for one, other in found:
             name_nodes(self.new, one, other)

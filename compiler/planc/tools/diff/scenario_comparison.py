@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.tools.diff import declaration_comparison
+from planc.tools.diff.adjustment_comparison import compare_adjustments
 from planc.tools.diff.block_comparison import compare_blocks
 from planc.tools.diff.canonical_form import renamed_marks
 from planc.tools.diff.case_table_comparison import compare_tables
@@ -48,6 +49,7 @@ def compare_scenario(
     compare_backends(differ, old, new)
     scope = compare_tables(differ, old, new).inner({}, renamed_marks(old, new))
     compare_own_clusters(differ, old, new, scope)
+    compare_adjustments(differ, old, new)
     first = len(differ.found)
     compare_blocks(differ, old.body, new.body, scope)
     compare_measured_runs(differ, old, new)

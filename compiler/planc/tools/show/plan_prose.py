@@ -6,7 +6,7 @@ Only addresses and the implementation of calls are omitted.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from planc import model as m
 from planc.model.titled_parts import sections
@@ -58,6 +58,8 @@ class _PlanDescriber(StatementDescriber):
         description: list[str] = []
         for each in self.plan.declarations:
             match each:
+                case m.Workload() | m.Suite() if each.is_own:
+                    continue
                 case m.Cluster() if each.key not in self.plan.superseded:
                     description.append(self.cluster(each))
                 case m.Workload():
@@ -70,7 +72,19 @@ class _PlanDescriber(StatementDescriber):
                     )
                 case m.Mock() if not any(each in e.own_mocks for e in self.plan.scenarios):
                     description.append(self.mock(each))
-        return " ".join(description)
+        # The configurations of a plan share most of these sentences.
+        return " ".join(dict.fromkeys(description))
+
+    def adjustments(self, scenario: m.Scenario) -> Iterator[str]:
+        """Describe the workloads and clients that a scenario or its runs adjust."""
+        keys = list(dict.fromkeys(m.references(tuple(m.walk_scenario(self.plan, scenario)))))
+        for key in keys:
+            match each := self.plan.find(key):
+                case m.Workload(is_own=True):
+                    yield f"Here, {self.workload(each)}"
+                    keys += [] if each.client.key in keys else [each.client.key]
+                case m.Client(is_own=True) | m.Suite(is_own=True) if each.span != scenario.span:
+                    yield f"Here, `{each.name}` is `{' '.join(self.text(each).split())}`."
 
     def mock(self, mock: m.Mock) -> str:
         sentences = [f"The mock `{mock.name}` replaces a service."]
@@ -220,6 +234,7 @@ class _PlanDescriber(StatementDescriber):
                 description.append(self.cluster(own))
             else:
                 description += self.changed_parameters(own, own.original)
+        description += self.adjustments(scenario)
         for mock in scenario.own_mocks:
             routes = join_words([f"`{self.text(route)}`" for route in mock.routes])
             description.append(self.mock(mock))

@@ -11,6 +11,7 @@ import math
 from dataclasses import dataclass, field
 
 from planc.syntax import nodes as n
+from planc.syntax.traversal import with_fields
 
 from .expressions import evaluate
 from .ideal_system import Node, Unspecified
@@ -67,6 +68,16 @@ def settings(declaration):
     return {e.word: e.arguments[0] for e in declaration.body if isinstance(e, n.Setting)}
 
 
+def adjusted(declaration, lines):
+    """Each line replaces the same setting, and the others stay."""
+
+    def setting(line):
+        return type(line), getattr(line, "word", None), getattr(line, "name", None)
+
+    kept = (each for each in declaration.body if setting(each) not in map(setting, lines))
+    return with_fields(declaration, body=(*kept, *lines))
+
+
 class Loads:
     """The declared workloads, and all that they have sent."""
 
@@ -81,16 +92,22 @@ class Loads:
     def requests(self):
         return [request for run in self.runs for request in run.requests]
 
-    def workload(self, name):
-        declared = self.declared[name]
+    def adjust(self, line):
+        """Apply a scenario's `workload` or `client`."""
+        table = self.declared if isinstance(line, n.Workload) else self.clients
+        table[line.name.id] = adjusted(table[line.name.id], line.body)
+
+    def workload(self, name, given=(), names=None):
+        """Return a workload with the settings of a `run`, which can use `names`."""
+        declared = adjusted(self.declared[name], given)
         client = self.clients[settings(declared)["client"].id]
         (rate,) = (evaluate(e.start, {}) for e in declared.body if isinstance(e, n.Rate))
         (((only, _),),) = (e.parts for e in declared.body if isinstance(e, n.Mix))
         (operation,) = (
             e for e in client.body if isinstance(e, n.Operation) and e.name.id == only.id
         )
-        timeout = settings(client).get("timeout")
-        timeout = evaluate(timeout, {}) if timeout else DEFAULT_TIMEOUT
+        timeout = (settings(client) | settings(declared)).get("timeout")
+        timeout = evaluate(timeout, names or {}) if timeout else DEFAULT_TIMEOUT
         return Workload(name, self.names[declared.cluster.id].value[0], rate, timeout, operation)
 
     def drive(self, workload, rate, tasks, perform):

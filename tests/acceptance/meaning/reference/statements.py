@@ -9,7 +9,7 @@ import itertools
 from dataclasses import dataclass, field
 
 from planc.syntax import nodes as n
-from planc.syntax.traversal import fields
+from planc.syntax.traversal import fields, with_fields
 
 from .expressions import (
     FUNCTIONS,
@@ -186,6 +186,11 @@ class Interpreter:
                 self.timeline.tasks.append(self.repeat_every(statement, dict(names)))
             case n.CallStatement(call=call):
                 self.require(statement, send(call, names)["code"] == 200)
+            case n.Workload() | n.Client():
+                self.loads.adjust(statement)
+            case n.Fault(every=period) if period and not isinstance(statement.targets[0], n.EachOf):
+                once = with_fields(statement, every=None)
+                yield from self.line(n.RepeatEvery(statement.span, period, (once,)), names)
             case n.Fault():
                 yield from self.fault(statement, names)
             case n.Wait(duration=duration):
@@ -323,7 +328,7 @@ class Interpreter:
         self.loads.runs.append(Run(self.now, end, self.part))
         tasks = []
         for name in block.workloads:
-            workload = self.loads.workload(name.id)
+            workload = self.loads.workload(name.id, block.settings, names)
             is_flow = isinstance(workload.operation.action, n.Flow)
             perform = self.flows.perform if is_flow else self.loads.send
             rate = evaluate(block.rate, names) if block.rate else workload.rate

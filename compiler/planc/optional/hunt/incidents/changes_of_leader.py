@@ -31,7 +31,7 @@ def changes_of_leader(
 
 def _lines(base: BaseScenario, cluster: str) -> Iterator[str]:
     load, text = base.target_load, SyntaxPrinter(base.sources).text
-    rate = f" at {text(load.rate)}" if load.rate else ""
+    rate = load.clauses(text)
     faults = ((e, e.kinds[0], _deposing(e.kinds[0], cluster)) for e in TWO_FAILOVERS)
     yield "# The other nodes lead in turn, so that the clients see their data."
     yield f"run {', '.join(map(text, load.workloads))}{rate} {{"

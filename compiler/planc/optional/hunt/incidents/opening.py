@@ -388,7 +388,7 @@ class EpisodeBuilder:
 
     def _load(self, milliseconds: int) -> str:
         load, text = self.base.target_load, SyntaxPrinter(self.base.sources).text
-        time, rate = text(duration(milliseconds)), f" at {text(load.rate)}" if load.rate else ""
+        time, rate = text(duration(milliseconds)), load.clauses(text)
         if not load.workloads:
             return f"wait {time}"
         return f"run {', '.join(map(text, load.workloads))} for {time}{rate}"

@@ -234,7 +234,7 @@ class _PlanPrinter:
             body.append(f"at 0s wait {self._time(int(milliseconds or 0))}")
             milliseconds = None
         line += "" if milliseconds is None else f" for {self._time(int(milliseconds))}"
-        line += f" at {text(load.rate)}" if load.rate else ""
+        line += load.clauses(text)
         if not load.workloads:
             line = f"{'over' if body else 'wait'} {self._time(int(milliseconds or 0))}"
         yield from (f"{line} {{", *body, "}") if body else (line,)
@@ -324,5 +324,7 @@ def _without_unused(items: Sequence[Step], referrers: Sequence[Step]) -> list[St
 
 
 def _names(steps: Sequence[Step]) -> set[str]:
-    nodes = ((s.workloads, s.rate, s.invariants) if isinstance(s, Load) else s for s in steps)
+    nodes = (
+        (s.workloads, s.rate, s.settings, s.invariants) if isinstance(s, Load) else s for s in steps
+    )
     return set(names_in(tuple(nodes)))

@@ -101,7 +101,7 @@ class ScenarioParts:
     def run(self, load: Load) -> str:
         line = "run " + ", ".join(map(self._text, load.workloads))
         line += f" for {self._text(duration(round(load.seconds * 1000)))}" if load.seconds else ""
-        return f"{line} at {self._text(load.rate)}" if load.rate else line
+        return line + load.clauses(self._text)
 
     def without_faults(self, load: n.Run | n.RepeatTimes) -> str:
         has_fault = isinstance(load, n.Run) and load.body

@@ -4,7 +4,7 @@ schedules.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from planc.optional.hunt.plans.syntax_node_helpers import CHECKS
@@ -40,6 +40,19 @@ class Load:
     invariants: tuple[n.Node, ...]
     planned_rate: n.Expr | None = field(default=None, compare=False)
     """The plan's own rate, if a trial has scaled `rate`."""
+    settings: tuple[n.Node, ...] = field(default=(), kw_only=True)
+
+    def clauses(self, text: Callable[[n.Node], str]) -> str:
+        """Return its rate and its settings, as they follow the duration of a `run`."""
+        written = [f" at {text(self.rate)}"] if self.rate else []
+        for each in self.settings:
+            if isinstance(each, n.Setting) and each.word == "nodes":
+                written.append(f" with nodes {text(each.arguments[0])}")
+            elif isinstance(each, n.Rate) and each.end and each.over:
+                written.append(f" at {text(each.start)} to {text(each.end)} over {text(each.over)}")
+            else:
+                written.append(f" with {text(each)}")
+        return "".join(written)
 
 
 Step = n.Node | Load
@@ -175,5 +188,6 @@ class BaseScenario:
         for step in self.steps:
             if isinstance(step, Load):
                 yield from (*step.workloads, *filter(None, [step.rate]), *step.invariants)
+                yield from step.settings
             else:
                 yield step

@@ -69,6 +69,7 @@ from planc.optional.hunt.scenarios.invariant_collector import ServiceInvariants
 from planc.optional.hunt.scenarios.late_checks import planned_watch
 from planc.optional.hunt.scenarios.library_incidents import library_incidents
 from planc.optional.hunt.scenarios.nested_loads import with_loads_at_top
+from planc.optional.hunt.scenarios.plan_configurations import plain_texts
 from planc.optional.hunt.scenarios.sent_operations import sent_operations
 from planc.optional.hunt.scenarios.statement_filter import (
     has_declared,
@@ -117,6 +118,9 @@ _MAY_NAME_FILES = (
     n.Extend,
 )
 
+_OWN = (n.Cluster, n.Mock, n.Workload, n.Client)
+"""What a scenario can declare for itself."""
+
 
 def load_base_scenarios(
     project: Project,
@@ -136,7 +140,8 @@ def load_base_scenarios(
         base
         for path in plans
         if path in models
-        for base in _PlanLoader(facts, models[path]).base_scenarios(backend, unused)
+        for loader in _loaders(facts, models[path])
+        for base in loader.base_scenarios(backend, unused)
     ]
     loaded = [base for base in bases if base.target_load.workloads] or bases
     checked = [base for base in loaded if base.has_checks] or loaded
@@ -163,7 +168,21 @@ def load_cases(project: Project, plan: str, line: int, backend: str) -> list[Bas
     facts, models = _read_project(project, [plan])
     if plan not in models:
         return []
-    return [*_PlanLoader(facts, models[plan]).base_scenarios(backend, {}, line)]
+    loaders = _loaders(facts, models[plan])
+    return [base for each in loaders for base in each.base_scenarios(backend, {}, line)]
+
+
+def _loaders(facts: _ProjectFacts, plan: m.Plan) -> Iterator[_PlanLoader]:
+    """Yield a loader for each configuration of a plan."""
+    header = facts.build.project.load(plan.path).tree.header
+    if header is None or not header.loops:
+        yield _PlanLoader(facts, plan)
+        return
+    for text in plain_texts(plan, header, facts.sources[plan.path]):
+        build = Build(EditedInputs(facts.root, {plan.path: text}), None, facts.build.config)
+        if (model := build.model(plan.path)) is not None:
+            sources = {**facts.sources, plan.path: text}
+            yield _PlanLoader(replace(facts, build=build, sources=sources), model)
 
 
 def _read_project(
@@ -333,7 +352,7 @@ class _PlanLoader:
         always: list[n.Node] = [workload for each in runs for workload in each.workloads]
         retaining = list(retaining_steps(plan, scenario, names, always))
         selected[:0] = retaining
-        own = [each for each in node.body if isinstance(each, n.Cluster | n.Mock)]
+        own = [each for each in node.body if isinstance(each, _OWN)]
         roots = (*own, *(part for each in selected for part in retained_parts(each)))
         declarations = self._needed_declarations(roots, plan)
         services = [*services_of(plan, clusters), *m.upgraded_services(plan, scenario)]
@@ -368,7 +387,7 @@ class _PlanLoader:
             settings=tuple(
                 each
                 for each in node.body
-                if isinstance(each, n.Cluster | n.Mock)
+                if isinstance(each, _OWN)
                 or _has_keyword(each, "mortal", "stress", "only on", "skip on")
             ),
             covers=next(
@@ -525,7 +544,7 @@ class _Steps:
         watches = watches_in(run.body, self._has_faults)
         invariants = tuple(each for each in watches if each not in self._invariants)
         seconds = (seconds_of(run.duration) or DEFAULT_LOAD_SECONDS) if run.duration else None
-        return Load(run.workloads, seconds, run.rate, invariants)
+        return Load(run.workloads, seconds, run.rate, invariants, settings=run.settings)
 
     def _with_recovery_time(self, statement: n.Node) -> n.Node:
         """Adapt a statement after the load, so that the nodes have time to recover."""

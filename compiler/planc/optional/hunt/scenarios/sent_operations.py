@@ -90,7 +90,7 @@ def _of_workload(
             operation.name,
             meaning.verb,
             written,
-            text(node.cluster),
+            text(node.cluster) if node.cluster else workload.cluster.name,
             key_name,
             uses_keys(meaning),
             int(count) if count.isdecimal() else None,

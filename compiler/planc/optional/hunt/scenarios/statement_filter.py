@@ -292,5 +292,5 @@ def is_cross_service_check(node: n.Node) -> bool:
 def retained_parts(node: n.Node) -> tuple[n.Node, ...]:
     """Return a statement's parts, without the end condition of a `run` or the name of a `let`."""
     if isinstance(node, n.Run):
-        return (*node.workloads, *([node.rate] if node.rate else []), *node.body)
+        return (*node.workloads, *([node.rate] if node.rate else []), *node.settings, *node.body)
     return (node.value,) if isinstance(node, n.Let) else (node,)

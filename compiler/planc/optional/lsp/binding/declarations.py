@@ -19,7 +19,7 @@ from planc.optional.lsp.name_index import (
     Undeclared,
 )
 from planc.syntax import nodes as n
-from planc.syntax.variables import with_clean_up_last
+from planc.syntax.variables import bound_names, with_clean_up_last
 
 _SERVICE_BUILTINS = ("node", "port", "param", "tls", "token", "status", "json", "text", "headers",
                       "code", "reply", "message", "messages", "details", "metadata",
@@ -67,6 +67,12 @@ class DeclarationBinder(StatementBinder):
             case n.Let(name=n.Name() as named, value=value):
                 self.name(named, Declared(named.id), True)
                 self.visit_all(value)
+            case n.Header(loops=loops):
+                for loop in loops:
+                    self.visit_all(loop.values)
+                    for each in bound_names(loop.name):
+                        self.name(each, Declared(each.id), True)
+                self.visit_children(node, "loops")
             case n.Scenario():
                 self.scenario(node)
             case _:
@@ -90,7 +96,8 @@ class DeclarationBinder(StatementBinder):
                     else:
                         self.visit(each)
             case n.Workload(cluster=cluster, body=body):
-                self.declared(cluster)
+                if cluster is not None:
+                    self.declared(cluster)
                 if any(isinstance(e, n.Setting) and e.word == "command" for e in body):
                     self.words = ("node", "port", "junit")
                 self.of_client(body)
@@ -253,6 +260,10 @@ class DeclarationBinder(StatementBinder):
                 self.of_cluster(line)
             elif isinstance(line, n.Mock):
                 self.visit_children(line, "name")
+            elif isinstance(line, n.Workload | n.Client):
+                self.declared(line.name, KINDS[type(line)])
+                self.declaration(line)
+                self.words = ()
             else:
                 self.visit(line)
 
