@@ -87,5 +87,5 @@ class ClusterStarter:
 
 def _peer(node: ClusterNode) -> dict[str, Any]:
     """Return the variables of a `peers` template for one node."""
-    fields = {name: node.field(name) for name in ("name", "ip", "port", "zone", "index", "spare")}
-    return {**fields, "ip6": node.ip6, "data": node.field("data")}
+    fields = {name: node.field(name) for name in ("name", "ip", "zone", "index", "spare", "data")}
+    return {**fields, "ip6": node.ip6, "port": node.field("ports")}
