@@ -33,7 +33,7 @@ tiny = planc.service(
     status=planc.status(planc.http("GET", "/status", port="http")),
     roles={"leader": planc.var("status")["role"] == "leader"},
     plants={"forgets": planc.plant("acknowledges a write before it is stored")},
-    hooks={"lie": planc.http("POST", "/lie", port="http")},
+    hooks={each: planc.http("POST", f"/{each}", port="http") for each in ("lie", "silence")},
 )  # systems/tiny.plan:1
 
 kv = planc.client(

@@ -60,6 +60,8 @@ class Tiny:
             case ["POST" | "DELETE", "lie"]:
                 self.lies = method == "POST"
                 return 200, {}
+            case ["POST" | "DELETE", "silence"]:
+                return 200, {}
             case ["POST", "die"]:
                 asyncio.get_running_loop().call_later(0.1, self.dead.set)
                 return 200, {}

@@ -84,7 +84,6 @@ def test_args_keep_their_order_and_some_end_with_the_start_up(project: Project) 
         ('env SEED = "{n1.ip}"', "", "{first.ip}"),
         ('env SEED = "{store.n1.ip}"', "", "{first.ip}"),
         ('env SEED = "{kv1.ip}"', "as kv", "{first.ip}"),
-        ('env SEED = "{db.ip}"', "", "`other.db`"),
         ('args "--join"', "", "`args` extends a command"),
     ],
 )
@@ -99,7 +98,6 @@ def test_a_mistake_gets_one_error_with_a_fix(
     parts = [service("app", line), f"cluster store {{ nodes 3 of app {label} }}"]
     if is_cluster_first:
         parts.reverse()
-    parts += [service("data"), "cluster other { nodes 1 of data as db }"]
     text = "\n".join(['plan "Join"', *parts, 'scenario "it" { expect ready(store) }'])
     (project.root / "plans/join.plan").write_text(text)
 
@@ -107,6 +105,15 @@ def test_a_mistake_gets_one_error_with_a_fix(
     output = "".join(capsys.readouterr())
     assert help in output
     assert output.count("error[") == 1, output
+
+
+def test_a_service_can_name_a_node_without_its_cluster(project: Project) -> None:
+    parts = [service("app", 'env SEED = "{db.ip}"'), "cluster store { nodes 3 of app }"]
+    parts += [service("data"), "cluster other { nodes 1 of data as db }"]
+
+    summary = project.run("\n".join(parts), "expect ready(store)")
+
+    assert summary.verdict == "passed", summary.because
 
 
 @pytest.mark.system
