@@ -164,6 +164,12 @@ def without_source(node: n.Node) -> n.Node:
     return with_fields(substitute(node, without_source), span=GENERATED)
 
 
+def stands_alone(node: n.Expr) -> bool:
+    """A named argument is printed with its call, and `python "a:b"` is part of a declaration."""
+    is_reference = isinstance(node, n.PythonCall) and node.arguments is None
+    return not is_reference and not isinstance(node, n.NamedArgument)
+
+
 @pytest.mark.process
 def test_the_expressions_and_faults_of_all_plans_parse_back() -> None:
     folders = (ROOT / each for each in ("plans", "runtime", "compiler", "docs", "tests"))
@@ -179,7 +185,7 @@ def test_the_expressions_and_faults_of_all_plans_parse_back() -> None:
             if isinstance(node, n.Fault) and node.kind not in ("upgrade", "roll_back"):
                 assert statement(printer.text(with_fields(node, span=GENERATED))) == node
                 seen.add(node)
-            elif isinstance(node, n.Expr):
+            elif isinstance(node, n.Expr) and stands_alone(node):
                 assert expression(printer.text(without_source(node))) == node, path
                 seen.add(node)
     assert len({each.kind for each in seen if isinstance(each, n.Fault)}) > 30
@@ -207,3 +213,23 @@ def test_an_edit_keeps_the_comments_around_it() -> None:
     found = SyntaxPrinter({"a.plan": source}).text(edited)
 
     assert " ".join(found.split()) == "cluster c { nodes 3 of s # size # end set a = 0.00005 }"
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        "[a + b for a, (b, c) in (x if y else z) if a if (b if c else d) for d in b]",
+        "{ k: v for k, v in x.items() }",
+        '{ "a{k}": 1 for k in x }',
+        "all(each > 0 for each in x)",
+        "1 < (a < b) not in x",
+        "(a + b)[1:] + a[:2] + a[::-1]",
+        "sorted(x, reverse = true)",
+        'python "a:b"(1) + python "a:c"()',
+        "not (a starts with b)",
+    ],
+)
+def test_a_generated_form_of_python_parses_back(source: str) -> None:
+    node = expression(source)
+
+    assert expression(printed(without_source(node))) == node

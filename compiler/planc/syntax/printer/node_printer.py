@@ -133,6 +133,25 @@ class SyntaxPrinter:
                 return f"{operand('value')}.{member}"
             case n.Index(index=index):
                 return f"{operand('value')}[{text(index)}]"
+            case n.Slice(start=start, stop=stop, step=step):
+                bounds = (start, stop, step) if step else (start, stop)
+                return f"{operand('value')}[{':'.join(text(e) if e else '' for e in bounds)}]"
+            case n.NamedArgument(name=parameter, value=argument):
+                return f"{parameter} = {text(argument)}"
+            case n.PythonCall(reference=reference, arguments=None):
+                return f"python {text(reference)}"
+            case n.PythonCall(reference=reference, arguments=passed):
+                return f"python {text(reference)}({self._list(passed or ())})"
+            case n.Comprehension(item=item, loops=loops, key=None):
+                return f"[{text(item)} {' '.join(map(text, loops))}]"
+            case n.Comprehension(item=item, loops=loops, key=key) if key is not None:
+                return f"{{ ({text(key)}): {text(item)} {' '.join(map(text, loops))} }}"
+            case n.Loop(name=pattern, conditions=conditions):
+                filters = "".join(f" if {self._operand(each, _OR)}" for each in conditions)
+                return f"for {text(pattern)} in {operand('values')}{filters}"
+            case n.Chain(operands=operands, ops=ops):
+                first, *rest = (self._operand(each, _RANGE) for each in operands)
+                return first + "".join(f" {op} {e}" for op, e in zip(ops, rest, strict=True))
             case n.Call(function=function, arguments=arguments, by=by):
                 return f"{text(function)}({self._list(arguments)}{f' by {by}' if by else ''})"
             case n.Unary(op=op):
