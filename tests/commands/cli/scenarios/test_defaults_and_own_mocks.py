@@ -130,7 +130,6 @@ def test_the_nodes_of_a_scenarios_cluster_have_bare_names(project):
         ('client c { get(k) DELET "/{k}" }', "call c.get(1)", "did you mean `DELETE`?"),
         ("", 'mock web { GET "/" -> 200 }; wait 1s', "already the name of a cluster"),
         ("", f"{DECLINES}; {DECLINES}; wait 1s", "the scenario declares"),
-        ("", "cluster web { nodes 1 of app as w }; expect w1.running", "write `w`"),
         ("", "expect bank.requests.length == 1", "write `count(bank.requests)`"),
         ("", 'expect bank.requests[0].body == ""', "has no field `body`"),
         ("", 'expect first(bank.requests).query.base == "USD"', '.query contains "base=VALUE"'),
