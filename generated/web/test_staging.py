@@ -59,8 +59,8 @@ async def test_notes_are_served_and_the_load_stops_if_the_service_suffers(
 ) -> None:
 
     # > abort when error rate > 20%
-    # facts: measure=error rate
-    await s.abort_when(planc.error_rate() > planc.quantity("20%"))
+    # facts: watched measure, measure=error rate
+    await s.abort_when(planc.watched(planc.error_rate()) > planc.quantity("20%"))
 
     # > run visitors for 6s
     # facts: workload=visitors

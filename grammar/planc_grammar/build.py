@@ -1,7 +1,7 @@
 """Construction of Lark's LALR(1) parser for the plan grammar.
 
 Lark resolves shift/reduce conflicts silently, but the grammar must have none apart from those of
-`operand`. This command lists the others, and a test runs the same check:
+`operand` and `measure`. This command lists the others, and a test runs the same check:
 
     python -m planc_grammar.build
 """
@@ -31,10 +31,12 @@ _INTENDED_CONFLICT = re.compile(
     r"terminal (LPAR|LSQB|MINUS): .*<(range|signed|population|soft_name) :"
     r"|terminal NAME: .*: (CALL|TO)>|terminal TEXT: .*: PYTHON>"
     r"|terminal OF: .*: ANY LPAR arguments RPAR>"
+    r"|<(measure|measured|measured_nodes) :|terminal (OF|AFTER|RATE|IN|OVER): .*<soft_name :"
 )
 """Where two expressions adjoin, a space decides about a bracket or a sign. `call`, `to` and
 `python` are keywords there if what they need follows. `any (n + 1) of` is a choice of nodes,
-because no place before an `of` takes the condition `any(...)`.
+because no place before an `of` takes the condition `any(...)`. A measure takes every word that
+can continue it.
 """
 
 

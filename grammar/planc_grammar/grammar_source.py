@@ -30,7 +30,7 @@ _RULES = {
 }
 _MEASURE_RULE = "\nmeasured: "
 _FIRST_METRIC_EXAMPLE = "//     expect increase of metric"
-_MEASURE_SLOTS = {PERCENTILE: "PERCENTILE", TARGET: "targets"}
+_MEASURE_SLOTS = {PERCENTILE: "PERCENTILE", TARGET: "measured_nodes"}
 
 
 def grammar() -> str:

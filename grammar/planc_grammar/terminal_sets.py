@@ -10,7 +10,7 @@ def kinds(names: str) -> frozenset[str]:
 
 SOFT_NAMES = kinds(
     "CALL HTTP EXEC PYTHON HISTORY NO SOME MEAN MAX MIN ERROR SEND SHARE MEMORY OPEN INCREASE RATE"
-    " REACHED CHILD"
+    " RECOVERY REACHED CHILD"
 )
 """Keywords that start an expectation or a target and are names elsewhere. See `soft_name`."""
 

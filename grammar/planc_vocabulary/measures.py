@@ -284,7 +284,12 @@ PERCENTILE_LOOKAHEAD = rf"(?=[ \t]+(?:{'|'.join(PERCENTILE_KEYWORDS)})\b)"
 """The same condition as a regular expression."""
 
 LIVE_MEASURES = ("latency", "throughput", "goodput", "error rate", "availability", METRIC)
-"""The measures that have a value over a few seconds, so that `abort when` can watch them."""
+"""The measures that have a value over a few seconds, so that watching them needs no window."""
+
+WORD_MEASURES = tuple(row.name for row in MEASURES.values() if row.form.isidentifier())
+"""The measures of one word. A plan may also use such a word as a name of its own."""
+
+OPPOSITE_SYMBOLS = {"<": ">=", "<=": ">", ">": "<=", ">=": "<", "==": "!=", "!=": "=="}
 
 ERROR_MEASURES = frozenset({"availability", "availability over time", "error rate"})
 """The measures by which a scenario states how many operations may end with an error."""

@@ -49,6 +49,7 @@ from planc_runtime.plan.builtin_functions import children as children
 from planc_runtime.plan.builtin_functions import connections as connections
 from planc_runtime.plan.builtin_functions import cookie as cookie
 from planc_runtime.plan.builtin_functions import count as count
+from planc_runtime.plan.builtin_functions import cpu as cpu
 from planc_runtime.plan.builtin_functions import crlf as crlf
 from planc_runtime.plan.builtin_functions import decode as decode
 from planc_runtime.plan.builtin_functions import distinct as distinct
@@ -67,6 +68,7 @@ from planc_runtime.plan.builtin_functions import is_ready as is_ready
 from planc_runtime.plan.builtin_functions import items_with as items_with
 from planc_runtime.plan.builtin_functions import json_ as json_
 from planc_runtime.plan.builtin_functions import last as last
+from planc_runtime.plan.builtin_functions import leader_changes as leader_changes
 from planc_runtime.plan.builtin_functions import len_ as len_
 from planc_runtime.plan.builtin_functions import log_of as log_of
 from planc_runtime.plan.builtin_functions import lower as lower
@@ -178,6 +180,7 @@ from planc_runtime.plan.expectations import after_heal as after_heal
 from planc_runtime.plan.expectations import before_faults as before_faults
 from planc_runtime.plan.expectations import between_marks as between_marks
 from planc_runtime.plan.expectations import during_faults as during_faults
+from planc_runtime.plan.expectations import edge as edge
 from planc_runtime.plan.expectations import (
     every_illegal_transition_is_refused as every_illegal_transition_is_refused,
 )
@@ -193,16 +196,20 @@ from planc_runtime.plan.expectations import (
 from planc_runtime.plan.expectations import no_log_line_matches as no_log_line_matches
 from planc_runtime.plan.expectations import not_slower_than_baseline as not_slower_than_baseline
 from planc_runtime.plan.expectations import of_metric as of_metric
+from planc_runtime.plan.expectations import on_nodes as on_nodes
 from planc_runtime.plan.expectations import open_files_growth as open_files_growth
 from planc_runtime.plan.expectations import open_files_of as open_files_of
 from planc_runtime.plan.expectations import operation_measure, statistic_measure
 from planc_runtime.plan.expectations import outside_faults as outside_faults
+from planc_runtime.plan.expectations import period as period
 from planc_runtime.plan.expectations import reached as reached
 from planc_runtime.plan.expectations import recovery as recovery
+from planc_runtime.plan.expectations import requests_of as requests_of
 from planc_runtime.plan.expectations import share_of_requests as share_of_requests
 from planc_runtime.plan.expectations import (
     some_acknowledged_write_is_lost as some_acknowledged_write_is_lost,
 )
+from planc_runtime.plan.expectations import watched as watched
 from planc_runtime.plan.expr import Expr as Expr
 from planc_runtime.plan.expr import let as let
 from planc_runtime.plan.expr import var as var

@@ -106,10 +106,10 @@ def _selects(argument: m.Expression) -> bool:
 
 def _may_change(argument: m.Expression, scope: Scope) -> bool:
     parts = list(m.walk(argument))
-    # `others` has a meaning only in the fault that uses it, and a measure only in its check.
+    # `others` has a meaning only in the fault that uses it.
     if any(isinstance(each, m.Apply) and each.function == "others" for each in parts):
         return False
-    if argument.type == "history" or any(isinstance(each, m.Measure) for each in parts):
+    if argument.type == "history":
         return False
     variables = (scope.find(each.name) for each in parts if isinstance(each, m.Reference))
     is_mutable = any(each.is_mutable for each in variables if each)

@@ -15,6 +15,7 @@ from planc.analysis.operator_type_rules import check_pattern
 from planc.analysis.scope import Scope
 from planc.analysis.type_compatibility import COMPUTABLE, describe_type, fits, unit_help
 from planc.syntax import nodes as n
+from planc.syntax.traversal import with_fields
 from planc.vocabulary import HISTORY_PROPERTIES, MEASURES
 from planc_vocabulary.windowed_properties import WINDOWED_PROPERTIES
 
@@ -127,40 +128,48 @@ class ExpectationResolver:
         )
 
     def window(self, node: n.Window, scope: Scope) -> m.Window:
-        start, end = (
-            self.resolver.known_text(each, scope, "the name of a mark") if each else None
-            for each in (node.start, node.end)
-        )
-        return m.Window(span=node.span, form=node.kind, start=start, end=end)
+        from planc.analysis.measure_resolver import window  # Many plans have none.
+
+        return window(self.resolver, node, scope)
 
     # --- measures ---------------------------------------------------------------------------------
 
-    def measure(self, node: n.ExpectMeasure, scope: Scope) -> m.ExpectMeasure:
-        measure = self.resolver.measure(node.measure, scope)
-        if node.window:
-            measure = measure.changed(window=self.window(node.window, scope))
-        self.check_operation(node.measure)
-        value = self.limit(node.value, measure, scope) if node.value is not None else None
-        amount = node.amount
+    def measure(self, node: n.ExpectMeasure, scope: Scope) -> m.Expectation:
+        written = node.measure
+        if isinstance(written, n.Measure):
+            written = with_fields(written, window=node.window)
+        subject = self.resolver.analyse(written, scope)
+        amount = node.amount and self.resolver.amount(
+            node.amount, scope, "percent", "the tolerance"
+        )
+        if not isinstance(subject, m.Measure):
+            condition = self.near(subject, node, amount, scope)
+            part = self.window(node.window, scope) if node.window else None
+            return m.ExpectCondition(span=node.span, condition=condition, window=part)
+        value = self.limit(node.value, subject, scope) if node.value is not None else None
         return m.ExpectMeasure(
-            span=node.span,
-            measure=measure,
-            form=node.form,
-            value=value,
-            amount=self.resolver.amount(amount, scope, "percent", "the tolerance")
-            if amount
-            else None,
+            span=node.span, measure=subject, form=node.form, value=value, amount=amount
         )
 
-    def check_operation(self, node: n.Measure) -> None:
-        definition = MEASURES.get(node.name)
-        if node.of is not None and definition is not None and not definition.per_operation:
-            self.problems.report(
-                "measure-of-operation",
-                node.span,
-                f"{node.name} is not measured per operation",
-                help=f"remove `of {node.of}`",
-            )
+    def near(
+        self, subject: m.Expression, node: n.ExpectMeasure, share: m.Expression | None, scope: Scope
+    ) -> m.Expression:
+        """Resolve `x within 5% of y` as `x in y +/- 5% * abs(y)`."""
+        span = node.span
+        if node.value is None or share is None:
+            message = "only a single measure has a baseline"
+            help = "take the usual value with `let`, and compare with that"
+            self.problems.report("not-comparable", node.measure.span, message, help=help)
+            return self.resolver.placeholder(span)
+        center = self.resolver.analyse(node.value, scope)
+        if subject.type not in {*COMPUTABLE, "any"}:
+            self.resolver.mismatch(node.measure, subject.type, "number", "what has a tolerance")
+        elif not fits(center.type, subject.type):
+            self.resolver.mismatch(node.value, center.type, subject.type, "the value after `of`")
+        size = m.Apply(span=span, type=center.type, function="abs", arguments=(center,))
+        spread = m.Operator(span=span, type=center.type, op="*", operands=(share, size))
+        around = m.Spread(span=span, type=center.type, center=center, spread=spread)
+        return m.Operator(span=span, type="bool", op="in", operands=(subject, around))
 
     def limit(self, node: n.Expr, measure: m.Measure, scope: Scope) -> m.Expression:
         """Resolve the bound of a measure, which must have the measure's type."""

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import re
-
 from planc import model as m
 from planc.analysis import (
     constant_folding,
@@ -24,11 +22,10 @@ from planc.analysis.type_compatibility import describe_type, fits
 from planc.diagnostics import Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc.vocabulary import MEASURES, UNITS
-from planc_vocabulary.measures import STATISTICS
+from planc.vocabulary import UNITS
+from planc_vocabulary.measures import WORD_MEASURES
 from planc_vocabulary.units import to_si
 
-PERCENTILE = re.compile(r"p(\d{1,2}(\.\d+)?|100)")
 PEER_WORDS = ("name", "ip", "ip6", "index", "zone")
 """The fields of each node that `{peers "..."}` can use, in addition to its ports."""
 _NOT_INTERPOLATED = ("cluster", "client", "service", "workload", "machine", "schedule", "history")
@@ -67,6 +64,8 @@ class ExpressionResolver(ResolverBase):
                 help = 'write `join ","` after its string'
                 self.problems.report("list-in-command", span, message, help=help)
                 return self.placeholder(span)
+            case n.Name() if node.id in WORD_MEASURES and not scope.declares(node.id):
+                return self.analyse(n.Measure(span, node.id), scope)
             case n.Name():
                 check_hidden_field(self.problems, node.id, span, scope)
                 return self.names.name(node, scope)
@@ -105,7 +104,9 @@ class ExpressionResolver(ResolverBase):
             case n.Conditional():
                 return operator_type_rules.conditional(self, node, scope)
             case n.Measure():
-                return self.measure(node, scope)
+                from planc.analysis.measure_resolver import measure  # Many plans have none.
+
+                return measure(self, node, scope)
         return self.functions.target(node, scope)
 
     def folded(self, value: m.Expression) -> m.Expression:
@@ -276,33 +277,4 @@ class ExpressionResolver(ResolverBase):
             )
         return m.Spread(
             span=span, type=resolved_center.type, center=resolved_center, spread=resolved_spread
-        )
-
-    def measure(self, node: n.Measure, scope: Scope) -> m.Measure:
-        word = MEASURES.get(node.name)
-        stat = node.stat
-        is_percentile = word is not None and word.has_percentiles and stat not in STATISTICS
-        if stat and is_percentile and not PERCENTILE.fullmatch(stat):
-            self.problems.report(
-                "unknown-percentile",
-                node.span,
-                f"`{stat}` is not a percentile",
-                help="write p50, p99 or p99.9, up to p100",
-            )
-        workload = self.names.declared(node.workload, scope, "workload") if node.workload else None
-        target = (
-            self.typed(node.target, scope, "nodes", "the target of a measure")
-            if node.target
-            else None
-        )
-        return m.Measure(
-            span=node.span,
-            type=word.type if word else "any",
-            name=node.name,
-            stat=stat,
-            of=node.of,
-            workload=workload,
-            target=target,
-            metric=self.text(node.metric, scope, "the metric") if node.metric else None,
-            labels=self.typed(node.labels, scope, "record", "the labels") if node.labels else None,
         )

@@ -10,7 +10,8 @@ from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.scope import Scope
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc_vocabulary.measures import MEASURES, METRIC
+from planc.syntax.traversal import walk
+from planc_vocabulary.measures import MEASURES, METRIC, WORD_MEASURES
 
 
 def check_hidden_measure(problems: DiagnosticSink, node: n.Node, scope: Scope) -> None:
@@ -18,12 +19,14 @@ def check_hidden_measure(problems: DiagnosticSink, node: n.Node, scope: Scope) -
     subject = getattr(node, "expectation", None) or getattr(node, "condition", None)
     if isinstance(subject, n.ExpectCondition):
         subject = subject.condition
-    match subject:
-        case n.ExpectMeasure(measure=n.Measure(name=name, span=span)) if (
-            MEASURES[name].form == name
-        ):
-            message = f"`{name}` is the measure here, and hides the variable `{name}`"
+    measures = (each for each in walk(subject) if isinstance(each, n.Measure))
+    for each in measures:
+        if each.name in WORD_MEASURES and (declared := _variable(each.name, scope, each.span)):
+            message = f"`{each.name}` is the measure here, and hides the variable `{each.name}`"
             help = "give the variable another name, and keep this word for the measure"
+            problems.report("hidden-measure", each.span, message, help=help, first=declared)
+            return
+    match subject:
         case n.Binary(left=n.Name(id=name, span=span)) if name in MEASURES and name != METRIC:
             form = MEASURES[name].form.partition(" | ")[0]
             message = f"`{name}` is the variable here, and hides the measure `{form}`"

@@ -21,7 +21,7 @@ from planc_vocabulary.port_selection import ADDRESS_FIELDS
 from planc_vocabulary.scenario_facts import VALUE_FIELD
 from planc_vocabulary.spellings import PREFERRED, Place
 
-FETCHED_FIELDS = ("ready", "memory", "open_files", "connections", "children")
+FETCHED_FIELDS = ("ready", "cpu", "memory", "open_files", "connections", "children")
 """The facts for which planc asks the node. Each is read by the function of its name."""
 NODE_FIELDS = (
     "name", *ADDRESS_FIELDS, "ip", "ip6", "zone", "index", "cluster", "running", "role", "status",
@@ -75,6 +75,8 @@ def attribute(resolver: ResolverBase, node: n.Attribute, scope: Scope) -> m.Expr
                 "unknown-field", name_span(node), message, node.name, local.fields
             )
             return resolver.placeholder(node.span)
+    if node.name == "requests" and (requests := _requests_of_workload(resolver, node, scope)):
+        return requests
     if isinstance(owner, n.Attribute) and owner.name == "metrics":
         inner = resolver.analyse(owner.value, scope)
         if inner.type in NODE_TYPES:
@@ -82,6 +84,20 @@ def attribute(resolver: ResolverBase, node: n.Attribute, scope: Scope) -> m.Expr
             return resolver.placeholder(node.span)
         return _resolve_field(resolver, node, _resolve_field(resolver, owner, inner))
     return _resolve_field(resolver, node, resolver.analyse(owner, scope))
+
+
+def _requests_of_workload(
+    resolver: ResolverBase, node: n.Attribute, scope: Scope
+) -> m.Expression | None:
+    if not isinstance(owner := node.value, n.Name | n.Attribute):
+        return None
+    name = written_name(owner)
+    symbol = None if scope.find(name) else scope.file.find(name, "workload")
+    if symbol is None or symbol.kind != "workload":
+        return None
+    if workload := resolver.names.declared(owner, scope, "workload"):
+        return m.Apply(span=node.span, type="any", function="requests_of", arguments=(workload,))
+    return resolver.placeholder(node.span)
 
 
 def _report_metrics(resolver: ResolverBase, node: n.Attribute, metrics: n.Attribute) -> None:

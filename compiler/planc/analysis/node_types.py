@@ -43,7 +43,8 @@ def is_per_node(function: str) -> bool:
     """Return whether a function has a result for each of its nodes."""
     word = FUNCTIONS.get(function)
     takes_nodes = word is not None and word.parameters[:1] == ("nodes",)
-    return word is not None and takes_nodes and word.returns not in ("nodes", "bool")
+    is_of_set = function == "leader_changes" or (word and word.returns in ("nodes", "bool"))
+    return takes_nodes and not is_of_set
 
 
 def is_list_of_observations(value: m.Expression) -> bool:

@@ -415,6 +415,8 @@ class _ScenarioChecker:
                 self.no_fault(each, "recovery is measured after each fault")
             elif isinstance(each, m.Window) and each.form in _FAULT_WINDOWS:
                 self.no_fault(each, f"`{each.form}` refers to faults")
+            elif isinstance(each, m.Window) and str in (type(each.since), type(each.until)):
+                self.no_fault(each, "this window refers to faults")
 
     def no_fault(self, each: m.Measure | m.Window, why: str) -> None:
         self.problems.report(

@@ -80,12 +80,17 @@ class Scope:
     """Whether this is a `together`, whose names belong to the enclosing block."""
     is_per_item: bool = False
     """Whether this is the condition of `all(...)`, in which a list stands for each of its items."""
+    is_watched: bool = False
+    """Whether this is a condition that is evaluated again and again."""
     concurrent: dict[str, Local] = field(default_factory=dict)
     """The names of a `together` in this block, which have no value before it has ended."""
     _updated: set[str] | None = None
 
     def inner(self, names: Mapping[str, Local] | None = None) -> Scope:
         return Scope(self.file, dict(names or {}), self)
+
+    def watching(self) -> Scope:
+        return Scope(self.file, outer=self, is_watched=True)
 
     def begin(self, statements: tuple[n.Node, ...]) -> None:
         """Make this the scope of a block."""

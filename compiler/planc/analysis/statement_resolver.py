@@ -39,7 +39,6 @@ from planc.syntax import nodes as n
 from planc.syntax.fault_loops import is_fault_loop, passes
 from planc.syntax.fault_patterns import as_repetition
 from planc.syntax.traversal import walk
-from planc_vocabulary.measures import LIVE_MEASURES
 
 Body = tuple[m.Statement, ...]
 
@@ -211,7 +210,7 @@ class StatementResolver:
         raise TypeError(f"not a statement: {type(node).__name__}")
 
     def abort(self, node: n.Abort, scope: Scope) -> m.Abort | None:
-        found = self.expectations.expectation(node.condition, scope)
+        found = self.expectations.expectation(node.condition, scope.watching())
         if problem := _unwatchable(found):
             help = "write a condition, a call, or a limit such as `error rate > 20%`"
             self.problems.report("bad-abort", node.condition.span, problem, help=help)
@@ -219,7 +218,7 @@ class StatementResolver:
         return m.Abort(span=node.span, condition=found)
 
     def monitored_condition(self, node: n.Expr | n.CallOutcome, scope: Scope) -> m.Condition:
-        return resolve_condition(self.calls, node, scope, "the condition")
+        return resolve_condition(self.calls, node, scope.watching(), "the condition")
 
     def positive_duration(self, node: n.Expr, scope: Scope, what: str) -> m.Expression:
         return self.resolver.amount(node, scope, "duration", what, positive=True)
@@ -273,7 +272,9 @@ class StatementResolver:
             if rate
             else None,
             body=self.block(node.body, scope, timeline),
-            until=resolve_condition(self.calls, until, scope, "the condition after `until`")
+            until=resolve_condition(
+                self.calls, until, scope.watching(), "the condition after `until`"
+            )
             if until
             else None,
         )
@@ -327,7 +328,7 @@ class StatementResolver:
             case n.RepeatUntil(condition=goal, within=within, body=body):
                 return m.RepeatUntil(
                     span=span,
-                    condition=self.monitored_condition(goal, scope),
+                    condition=resolve_condition(self.calls, goal, scope, "the condition"),
                     within=self.positive_duration(within, scope, "`within`"),
                     body=self.block(body, scope, context.same()),
                 )
@@ -482,15 +483,12 @@ def _takes_time(statement: m.Statement) -> bool:
 
 def _unwatchable(condition: m.Expectation) -> str:
     """Return why a condition cannot be evaluated while the scenario runs, or ""."""
-    is_limit = isinstance(condition, m.ExpectMeasure) and condition.form in ("<", "<=", ">", ">=")
+    is_limit = isinstance(condition, m.ExpectMeasure) and condition.form not in (
+        "within",
+        "baseline",
+    )
     if not is_limit and not isinstance(condition, m.ExpectCondition):
         return "this is checked after the load, so it cannot abort a run"
-    parts = list(m.walk(condition))
-    if any(isinstance(part, m.Window) for part in parts):
-        return "`abort when` watches the present, so it takes no time window"
-    measures = [part for part in parts if isinstance(part, m.Measure)]
-    if len(measures) > is_limit:
-        return "`abort when` compares one measure with a fixed limit"
-    if measures and measures[0].name not in LIVE_MEASURES:
-        return f"`abort when` can watch only these measures: {', '.join(LIVE_MEASURES)}"
+    if isinstance(condition, m.ExpectCondition) and condition.window is not None:
+        return "`abort when` watches the present, so only a measure in it takes a window"
     return ""

@@ -334,7 +334,7 @@ def reached(exprs: Expressions, node: m.ExpectReached) -> Code:
 
 
 def measure_expectation(exprs: Expressions, node: m.ExpectMeasure) -> Code:
-    measure = exprs.lower(node.measure)
+    measure = exprs.measure(node.measure)
     value = exprs.lower(node.value) if node.value is not None else Constant(None)
     if node.measure.type == "bandwidth" and node.value is not None:
         value = _in_bytes(value)

@@ -143,6 +143,9 @@ class Expressions:
                 return planc("unpacked", Constant(name), self.lower(whole), *place)
             case m.PythonValue(call=call):
                 return planc("python", Constant(call.reference), *map(self.lower, call.arguments))
+            case m.Measure(type="bandwidth"):
+                # It is measured in bytes, but the language counts a bandwidth in bits.
+                return Operation("*", self.measure(expression), Constant(8))
             case m.Measure():
                 return self.measure(expression)
 
@@ -275,12 +278,23 @@ class Expressions:
             arguments.append(keyword("on", self.lower(measure.workload)))
         if measure.window is not None:
             arguments.append(keyword("window", self.window(measure.window)))
-        return planc(row.function or "measure", *arguments)
+        code = planc(row.function or "measure", *arguments)
+        if measure.nodes is not None:
+            code = planc("on_nodes", code, self.operand(measure.nodes))
+        return planc("watched", code) if measure.is_watched else code
 
     def window(self, window: m.Window) -> Code:
-        if window.form == "between":
+        if window.form != "between":
+            return planc(window.form.replace(" ", "_"))
+        if window.start is not None and window.end is not None:
             return planc("between_marks", Constant(window.start), Constant(window.end))
-        return planc(window.form.replace(" ", "_"))
+        ends = (window.start, window.since), (window.end, window.until)
+        return planc("period", *(self.moment(*each) for each in ends))
+
+    def moment(self, mark: str | None, other: m.Expression | str | None) -> Code:
+        if isinstance(other, str):
+            return planc("edge", Constant(other))
+        return Constant(mark) if other is None else self.number(other)
 
 
 def _is_share(count: m.Expression) -> bool | None:

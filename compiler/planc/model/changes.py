@@ -30,8 +30,8 @@ def makes_unique_value(value: m.Expression) -> bool:
 def is_fetched(value: m.Expression) -> bool:
     """Return whether an expression has a part to wait for, such as a metric or a Python call."""
     functions = (FUNCTIONS.get(e.function) for e in m.walk(value) if isinstance(e, m.Apply))
-    has_python = any(isinstance(each, m.PythonValue) for each in m.walk(value))
-    return has_python or any(each.fetches for each in functions if each)
+    is_awaited = any(isinstance(each, m.PythonValue | m.Measure) for each in m.walk(value))
+    return is_awaited or any(each.fetches for each in functions if each)
 
 
 def is_repeatable(value: m.Expression) -> bool:
@@ -54,6 +54,8 @@ def reads_system(value: m.Expression, *, surely: bool = False, ignoring: str = "
     """
     for part in m.walk(value):
         match part:
+            case m.Apply(function="requests_of") | m.Measure():
+                return True
             case m.Apply(function=name) if name not in _WITHOUT_STATE:
                 if name in _CHOICES or (name in FUNCTIONS and FUNCTIONS[name].needs):
                     return True

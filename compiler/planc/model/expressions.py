@@ -238,9 +238,13 @@ class Window(Item):
     """The part of a run over which a measure or condition is evaluated."""
 
     form: str
-    """"during faults", "outside faults", "before faults", "after heal" or "between" (two marks)."""
+    """"during faults", "outside faults", "before faults", "after heal" or "between"."""
     start: str | None = None
+    """The mark at which it begins. `end` is the mark at which it ends."""
     end: str | None = None
+    since: Expression | str | None = None
+    """In place of `start`, a time or the edge "faults" or "heal". `until` replaces `end`."""
+    until: Expression | str | None = None
 
 
 class Measure(TypedExpression):
@@ -256,6 +260,10 @@ class Measure(TypedExpression):
     """The name of a Prometheus metric. `stat` is then increase, rate, max, min or mean."""
     labels: Expression | None = None
     window: Window | None = None
+    nodes: Expression | None = None
+    """The nodes whose operations count."""
+    is_watched: bool = False
+    """Whether it is in a condition that is evaluated again and again."""
 
 
 Expression = (

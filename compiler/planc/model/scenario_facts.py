@@ -116,6 +116,8 @@ def suites_of(plan: m.Plan, part: m.Part) -> list[m.Suite]:
 
 def _features(part: m.Part) -> Iterator[Feature]:
     match part:
+        case m.Measure(is_watched=True):
+            yield Feature.WATCHED_MEASURE
         case m.Expect(expectation=m.ExpectMeasure() as bound):
             yield Feature.EXPECTATION
             yield from (Feature.EXPECTS_ERRORS,) if _accepts_only_errors(bound) else ()

@@ -444,4 +444,4 @@ def _install_hint(source: m.Source, into: Path | None) -> str:
 def _measures_memory(part: m.Measure | m.Apply) -> bool:
     if isinstance(part, m.Measure):
         return MEASURES[part.name].gauge == "memory"
-    return part.function == "memory"
+    return part.function in ("memory", "cpu")

@@ -16,6 +16,7 @@ from planc.syntax.nodes import Comment
 from planc.syntax.parser_cache import Row, load_parser
 from planc.syntax.string_scanner import scan_string
 from planc_grammar.terminal_sets import REQUIREMENT_ID
+from planc_vocabulary.measures import WORD_MEASURES
 
 END = "$END"
 UNCLOSED = "_UNCLOSED"
@@ -63,6 +64,16 @@ _VALUE_FOLLOWS = re.compile(r"[ \t]*=(?!=)")
 """What distinguishes the name of an argument, as in `f(all = true)`, from a keyword."""
 _SELECTION_FOLLOWS = re.compile(r"[ \t]+(?!(?:for|if|in|and|or|not|else)\b)\w")
 """What distinguishes `each of` and `zone east of` from items named `each` and `zone`."""
+_MEASURE_WORDS = frozenset(word.upper() for word in (*WORD_MEASURES, "recovery"))
+_MEASURE_CONTINUES = re.compile(
+    r"[ \t]+(?:in[ \t]+bytes\b|over[ \t]+time\b|of[ \t]+\w|on\b(?![ \t]+(?:port|links)\b)"
+    r"|(?:during|outside|between)\b|(?:before|after)\b"
+    r"(?![^\n\"#]*\b(?:sends|answers|creates|writes|syncs|truncates|renames|removes)[ \t]))"
+)
+"""What distinguishes a measure from a name, as in `crash n1 for downtime after it sends "x"`."""
+_IS_SEARCHED = re.compile(r"[ \t]+in\b(?![ \t]+bytes\b)")
+_STATISTIC_AS_NAME = re.compile(r"[ \t]+of\b(?![ \t]+(?:metric|requests)\b)")
+"""What distinguishes `pick max of { }` from `max of metric` and `share of requests`."""
 _AFFIX = re.compile(_PATTERNS["AFFIX"])
 _VALUE_CONTINUES = re.compile(r"[(\[]|[ \t]*-")
 """What distinguishes `reached[0]` and `exec - 1`, with variables of these names, from a string."""
@@ -244,6 +255,12 @@ class Lexer:
             return not _SELECTION_FOLLOWS.match(self.text, end)
         if kind in ("STEPS", "AFTER") and self.kind in ("_NL", "LBRACE") and "TOGETHER" in row:
             return not _OPERAND_FOLLOWS.match(self.text, end)
+        if kind in _MEASURE_WORDS and not _MEASURE_CONTINUES.match(self.text, end):
+            # Elsewhere, the resolver takes a bare word as the measure unless it is declared.
+            is_subject = "SOME" in row and "EVERY" in row and self.kind in ("EXPECT", "WHEN")
+            return not is_subject or bool(_IS_SEARCHED.match(self.text, end))
+        if kind in ("INCREASE", "RATE", "MAX", "MIN", "MEAN", "SHARE"):
+            return bool(_STATISTIC_AS_NAME.match(self.text, end))
         if kind in ("EXEC", "REACHED"):
             return bool(_VALUE_CONTINUES.match(self.text, end))
         if kind in ("TAGS", "XFAIL") and self.kind == "BAR":

@@ -199,7 +199,9 @@ class Measure(Node):
     stat: str | None = None
     """p50, p99.9, mean, max for latency; None elsewhere."""
     of: str | None = None
-    workload: Name | None = None
+    on: tuple[Expr, ...] = ()
+    """A workload, some nodes, or both."""
+    window: Window | None = None
     target: Expr | None = None
     """For `memory growth of T`, `open files of T` and `... of metric S of T`."""
     metric: Expr | None = None
@@ -583,8 +585,9 @@ class Window(Node):
     """`kind`: during faults, outside faults, before faults, after heal, between."""
 
     kind: str
-    start: Expr | None = None
-    end: Expr | None = None
+    start: Expr | str | None = None
+    """A mark, a time, or the edge "faults" or "heal". None leaves that side open."""
+    end: Expr | str | None = None
 
 
 class ExpectCondition(Node):
@@ -609,7 +612,8 @@ class ExpectMeasure(Node):
     For `within P% of V`, `amount` is P and `value` is V.
     """
 
-    measure: Measure
+    measure: Expr
+    """It is a `Measure`, unless `form` is "within" or "baseline"."""
     form: str
     value: Expr | None
     amount: Expr | None = None

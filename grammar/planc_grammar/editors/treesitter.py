@@ -28,6 +28,7 @@ from planc_grammar.editors.grammar_model import (
     read_rules,
 )
 from planc_grammar.editors.keyword_roles import words
+from planc_vocabulary.measures import GENERATED_RULES, WORD_MEASURES
 
 _TERMINALS = {
     "NAME": "$.name",
@@ -86,6 +87,12 @@ module.exports = grammar({
     [$.range_of, $._binary_sum],
     [$.spread, $._binary_sum],
     [$.forwarding, $.status_word],
+    // So does the word after the first one of a measure.
+LONGER_MEASURES
+    [$.measured_metric, $.soft_name],
+    [$.measured_share, $.soft_name],
+    [$.measured_recovery, $.soft_name],
+    [$.measured_error_rate, $.soft_name],
   ],
 
   rules: {
@@ -141,7 +148,13 @@ _TAIL = """
 
 def grammar_js() -> str:
     """Return grammar.js."""
-    return _HEAD + "\n".join(_Printer(read_rules()).lines()) + _tail()
+    longer = "\n".join(
+        f"    [$.measured_{form[0]}, $.{rule}],"
+        for rule, (_, form) in GENERATED_RULES.items()
+        if form[0] in WORD_MEASURES and form[1:]
+    )
+    head = _HEAD.replace("LONGER_MEASURES", longer)
+    return head + "\n".join(_Printer(read_rules()).lines()) + _tail()
 
 
 def _tail() -> str:
@@ -172,12 +185,12 @@ class _Printer:
             if rule.name in _HANDWRITTEN:
                 continue
             if not self.is_only_named(rule):
-                yield f"    {self.rule_name(rule.name)}: $ => {self.body(rule)},\n"
+                yield _definition(self.rule_name(rule.name), self.body(rule))
             for each in rule.alternatives:
                 name = self.name_of(each, rule) if isinstance(each, Named) else ""
                 if name and name not in emitted and name not in _HANDWRITTEN:
                     emitted.add(name)
-                    yield f"    {name}: $ => {self.text(_without_alias(each))},\n"
+                    yield _definition(name, self.text(_without_alias(each)))
 
     def is_only_named(self, rule: Rule) -> bool:
         """Return whether a rule has one alternative, aliased to its own name (`fault`)."""
@@ -260,6 +273,12 @@ class _Printer:
 
     def literal(self, terminal: str) -> str:
         return keyword_terminals()[terminal]
+
+
+def _definition(name: str, body: str) -> str:
+    """A measure takes every word that can continue it."""
+    is_greedy = name in ("measure", "measured_nodes")
+    return f"    {name}: $ => {f'prec.right({body})' if is_greedy else body},\n"
 
 
 def _without_alias(part: Part) -> Part:

@@ -51,11 +51,13 @@ from planc_runtime.faults.statement_completion_tracker import lasted_enough
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.exchange import QuotingError, RequestFailed
 from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.expectations import judges_load
 from planc_runtime.plan.expr import Qualified, describe
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scope import Missing, WrongItems
 from planc_runtime.results.summary import PartSummary, Reason
 from planc_vocabulary.result_kinds import PERIOD, ROLE_READINGS, VIOLATED_AT, ResultKind
+from planc_vocabulary.scenario_runs import Run
 
 if TYPE_CHECKING:
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
@@ -111,6 +113,13 @@ class Conditions:
     async def show_invariants(self) -> None:
         """Let the invariants see what a step has done, which the next one may undo."""
         await self.context.refresh([each.condition for each in self.watching], patient=False)
+
+    def leaves_out(self, condition: Any) -> bool:
+        """Return whether this is a stress run, and only the declared load can decide a check."""
+        is_left = self.recorder.summary.run is Run.STRESS and judges_load(condition)
+        if is_left:
+            self.recorder.leave_unmeasured()
+        return is_left
 
     def why_in_vain(self, condition: Any) -> str:
         """Return the dead nodes because of which a false condition stays so, or ""."""
@@ -256,7 +265,7 @@ class Conditions:
         if isinstance(condition, CallCondition):
             return await self.sample_call(condition, began)
         sample = await sample_condition(condition, self.context, self.observations, began)
-        while sample.holds is None and sample.unknowns and clock() - began < SILENCE_GRACE:
+        while sample.awaits_nodes and clock() - began < SILENCE_GRACE:
             await self.context.observed()
             sample = await sample_condition(condition, self.context, self.observations, began)
         return sample
@@ -424,6 +433,7 @@ class Conditions:
             location,
             self.watching,
             Absences(self.topology, self.is_down_for_good),
+            is_left_out=self.leaves_out(condition),
         )
         for listener in self.on_monitor:
             listener(monitor)
@@ -550,6 +560,10 @@ class InvariantMonitor:
     watching: list[InvariantMonitor]
     """See `Conditions`."""
     absences: Absences
+    is_left_out: bool = field(default=False, kw_only=True)
+    """Whether only another run decides it."""
+    doubt: str = field(default="", kw_only=True)
+    """An observation in which a measure may have violated the condition."""
     since: float = field(init=False)
     part: PartSummary | None = field(init=False)
     _first_look: asyncio.Future[None] | None = None
@@ -630,7 +644,7 @@ class InvariantMonitor:
 
     def look(self) -> None:
         """Look for a violation in the current state. It is not counted as an observation."""
-        if self.violation is None:
+        if self.violation is None and not self.is_left_out:
             found = sample_without_requests(
                 self.condition, self.context, self.observations, self.since
             )
@@ -638,6 +652,8 @@ class InvariantMonitor:
 
     def keep_absences(self) -> None:
         """Remember the nodes that are still down, before the end of the scenario starts them."""
+        if self.is_left_out:
+            return
         found = sample_without_requests(self.condition, self.context, self.observations, self.since)
         # A condition that needs a request has only its latest observation.
         if not found.unknowns:
@@ -678,6 +694,9 @@ class InvariantMonitor:
         return found.of_running_nodes()
 
     async def once(self) -> None:
+        if self.is_left_out:
+            self._end_first_look()
+            return
         try:
             sample = await self.sample()
         except UserCodeFailed as error:
@@ -691,6 +710,7 @@ class InvariantMonitor:
         if sample.holds is None:
             self.unknown = evidence(sample)
             self.unobserved += bool(sample.unknowns)
+            self.doubt = self.doubt or (sample.doubt if sample.lacks_measure else "")
         else:
             self.samples += 1
         self._keep_violation(sample)
@@ -721,6 +741,8 @@ class InvariantMonitor:
             )
         if self.mistyped is not None:
             return type_error(self.mistyped, wanted)
+        if self.doubt:
+            return Verdict(Result.INCONCLUSIVE, self.doubt, wanted)
         if not self.samples:
             return Verdict(
                 Result.INCONCLUSIVE, "the condition could never be evaluated", wanted, self.unknown
@@ -749,6 +771,8 @@ class InvariantMonitor:
 
     def record_verdict(self) -> None:
         """Record the verdict among the scenario's expectations."""
+        if self.is_left_out:
+            return
         keyword = "always" if self.wanted else "never"
         with (
             self.recorder.in_part(self.part),

@@ -9,7 +9,7 @@ marks. An operation lasts from its *intended* start to its completion:
 - It is *before faults* if it completed before the first fault began.
 - It is *after heal* if it was due at or after the end of the last fault. In a run without faults
   this window is empty.
-- It is *between* two marks if it was due at or after the first and before the second.
+- It is *between* two moments if it was due at or after the first and before the second.
 
 An operation that only crosses the edge of a window belongs to it, but is not evidence for it. A
 windowed expectation passes only if some request was both sent and served inside the window.
@@ -21,10 +21,11 @@ behaviour under faults nor as normal behaviour.
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from math import inf
+from typing import Literal
 
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
@@ -51,17 +52,53 @@ class WindowKind(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
+class Edge:
+    """The start of the first fault, or the end of the last one."""
+
+    name: Literal["faults", "heal"]
+
+
+@dataclass(frozen=True, slots=True)
+class Time:
+    """The moment at which a block that began at `origin` had lasted some seconds."""
+
+    seconds: float
+    origin: float = 0.0
+
+
+Moment = str | Time | Edge
+"""A string is the name of a mark."""
+
+
+def moment_text(moment: Moment) -> str:
+    match moment:
+        case Time():
+            return f"{moment.seconds:g}s"
+        case Edge():
+            return moment.name
+    return repr(moment)
+
+
+def period_text(first: str, last: str) -> str:
+    """Describe the window between two moments, of which one may be missing."""
+    if first and last:
+        return f"between {first} and {last}"
+    return f"after {first}" if first else f"before {last}"
+
+
+@dataclass(frozen=True, slots=True)
 class Window:
     """The part of the run that an expectation applies to."""
 
     kind: WindowKind = WindowKind.ALL
-    first: str = ""
-    """The mark at which a `between` window starts. `last` is the mark at which it ends."""
-    last: str = ""
+    first: Moment | None = None
+    """Where a `between` window starts. It ends at `last`. None leaves that side open."""
+    last: Moment | None = None
 
     def __str__(self) -> str:
         if self.kind is WindowKind.BETWEEN:
-            return f"between {self.first!r} and {self.last!r}"
+            ends = (self.first, self.last)
+            return period_text(*("" if each is None else moment_text(each) for each in ends))
         return "over the whole run" if self.kind is WindowKind.ALL else self.kind.value
 
 
@@ -142,6 +179,8 @@ class Timeline:
     """The measured workloads by name, where they are known."""
     links: Collection[tuple[str, str]] = ()
     """The pairs of clusters of which one uses the other."""
+    clock: Callable[[float], float] = float
+    """Converts a recorded time, if the times of this timeline have been corrected."""
 
     def linked_to(self, clusters: Iterable[str]) -> frozenset[str]:
         """Return some clusters with all those that links connect them to, in either direction."""
@@ -171,7 +210,24 @@ class Timeline:
             case WindowKind.AFTER_HEAL:
                 return self._span(self.healed, self.end)
             case WindowKind.BETWEEN:
-                return self._span(self.marks[window.first], self.marks[window.last])
+                return self._span(*self.ends_of(window))
+
+    def ends_of(self, window: Window) -> tuple[float, float]:
+        """Return the times of the two moments of a `between` window. Raises KeyError."""
+        first = -inf if window.first is None else self._time_of(window.first)
+        if window.first is None and isinstance(window.last, Time):
+            first = self.clock(window.last.origin)
+        return first, inf if window.last is None else self._time_of(window.last)
+
+    def _time_of(self, moment: Moment) -> float:
+        match moment:
+            case Time():
+                return self.clock(moment.origin + moment.seconds)
+            case Edge(name="heal"):
+                return self.healed
+            case Edge():
+                return min((fault.start for fault in self.faults), default=inf)
+        return self.marks[moment]
 
     def select(self, history: History, window: Window) -> History:
         """Return the operations that belong to a window, as defined in the module docstring."""
@@ -192,7 +248,7 @@ class Timeline:
             case WindowKind.AFTER_HEAL:
                 return history.where(lambda o: self.healed <= o.intended)
             case WindowKind.BETWEEN:
-                first, last = self.marks[window.first], self.marks[window.last]
+                first, last = self.ends_of(window)
                 return history.where(lambda o: first <= o.intended < last)
 
     def lacks_responses(self, operations: Iterable[Operation], window: Window) -> bool:

@@ -496,7 +496,7 @@ class ReportsListeners(Protocol):
 
 @runtime_checkable
 class HasProbes(Protocol):
-    """A world that measures running nodes: {"memory": bytes, "files": open descriptors, ...}."""
+    """A world that measures running nodes: {"memory": bytes, "files": count, "cpu": seconds}."""
 
     async def probe(self, node: str) -> dict[str, Any]: ...
 

@@ -572,6 +572,16 @@ def memory(target: Any) -> Expr:
     return Probe("memory", (AsNodes(target),))
 
 
+def cpu(target: Any) -> Expr:
+    """Return the share of one core that a node uses."""
+    return Probe("cpu", (AsNodes(target),))
+
+
+def leader_changes(target: Any) -> Expr:
+    """Return how often one of the nodes has taken over as the leader."""
+    return Probe("leader_changes", (AsNodes(target),))
+
+
 def open_files(target: Any) -> Expr:
     """Return how many files and sockets a node has open."""
     return Probe("open_files", (AsNodes(target),))

@@ -51,6 +51,7 @@ _FEATURES = dict.fromkeys((*_EXPECTATIONS, ".explore", ".play"), Feature.EXPECTA
     "python": Feature.PYTHON,
     ".python": Feature.PYTHON,
     "do_python": Feature.PYTHON,
+    "watched": Feature.WATCHED_MEASURE,
     "on_port": Feature.ON_PORT,
     "at_step": Feature.AT_STEP,
 }

@@ -32,6 +32,7 @@ from planc_runtime.plan.scope import (
     NoColumn,
     NodeDown,
     Scope,
+    Undecided,
     WrongItems,
 )
 from planc_runtime.plan.truth import (
@@ -195,7 +196,7 @@ class OrNone(Expr):
     def value(self, scope: Scope) -> Any:
         try:
             return value_of(self.inner, scope)
-        except (NoColumn, WrongItems, Incomparable, BodyUndecodable):
+        except (NoColumn, WrongItems, Incomparable, BodyUndecodable, Undecided):
             raise
         except Missing as missing:
             scope.replaced.append(missing)

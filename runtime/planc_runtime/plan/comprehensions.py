@@ -41,7 +41,7 @@ from planc_runtime.plan.nodeset import Each, NodeSet, flat
 from planc_runtime.plan.scope import Missing, NodeDown, Scope, WrongType
 from planc_runtime.plan.truth import is_true
 from planc_runtime.plan.value_formatting import show
-from planc_runtime.plan.value_range_checks import check_limit, size_of
+from planc_runtime.plan.value_range_checks import check_limit, is_lazy, size_of
 from planc_vocabulary.limits import CONSTANT_SIZE, REPEATS
 
 _FUNCTIONS: Mapping[str, Callable[[Any], Any]] = {"all": all, "any": any, "count": sum}
@@ -50,6 +50,10 @@ _OPERATORS = (Binary, Both, Chain, Negate, OrNone, IfElse, Text)
 _SHOWN_ITEMS = 3
 _ROUNDS = "rounds of comprehensions"
 """The hidden name of the counter that nested comprehensions share."""
+
+
+_OF_VIEW = "item of a view"
+"""The hidden name that is true in the rounds of an outermost loop over a lazy list."""
 
 
 def _hidden(name: str) -> str:
@@ -148,7 +152,8 @@ class Comprehension(Expr):
             if each.error is not None:
                 raise each.error
             values.append(self._entry(each.scope))
-            size = check_limit(CONSTANT_SIZE, size + size_of(values[-1]))
+            if isinstance(values[-1], list | dict) or not each.scope.names[_OF_VIEW]:
+                size = check_limit(CONSTANT_SIZE, size + size_of(values[-1]))
         if self.key is not None:
             return dict(values)
         return Each(values, left_out) if left_out else flat(values)
@@ -201,9 +206,12 @@ class Comprehension(Expr):
             return
         if isinstance(values, Each) and values.left_out:
             yield _LeftOut(values.left_out)
+        is_of_view = is_lazy(items) and _ROUNDS not in scope.names
         for item in items:
-            check_limit(REPEATS, next(counter))
-            names = {**scope.names, _hidden(loop.name): item, _ROUNDS: counter}
+            if not is_of_view:
+                check_limit(REPEATS, next(counter))
+            hidden = {_hidden(loop.name): item, _ROUNDS: counter, _OF_VIEW: is_of_view}
+            names = {**scope.names, **hidden}
             own = replace(scope, names=names, readings={} if own_readings else scope.readings)
             for condition in loop.conditions:
                 yield _Needed(condition, own)

@@ -3,14 +3,39 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
-from typing import Any, Protocol
+from dataclasses import dataclass, replace
+from typing import Any, Literal, Protocol
 
-from planc_runtime.history.windows import Window, WindowKind
+from planc_runtime.history.windows import (
+    Edge,
+    Moment,
+    Time,
+    Window,
+    WindowKind,
+    moment_text,
+    period_text,
+)
 from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.expr import Expr, describe, only_expressions, value_of
+from planc_runtime.plan.expr import (
+    AsyncExpr,
+    Expr,
+    NamedValue,
+    describe,
+    only_expressions,
+    subexpressions,
+    value_of,
+)
 from planc_runtime.plan.scope import Missing, Scope
 from planc_vocabulary.measures import MEASURES_BY_LABEL
+
+LINE_WINDOW = "window of the line"
+"""The hidden name under which a scope holds the window for the measures that have none."""
+
+
+class MeasureValue:
+    """The base of `Estimate`, which only a scenario with measures has to import."""
+
+    __slots__ = ()
 
 
 class RunExpectation(Expr):
@@ -48,6 +73,51 @@ class HistoryOf(Expr):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class RequestsOf(Expr):
+    """`W.requests`: the requests that a workload has sent so far."""
+
+    workload: Workload
+
+    def value(self, scope: Scope) -> Any:
+        from planc_runtime.plan.sent_requests import SentRequests
+
+        scope.system().require_declared_load()
+        return SentRequests.of(self.workload.name, scope.names["history"].operations)
+
+    def describe(self) -> str:
+        return f"{self.workload.name}.requests"
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Period(Window):
+    """A window whose moments may be times. `placed` gives it its place in a run."""
+
+    moments: tuple[Any, Any] = (None, None)
+
+    def __str__(self) -> str:
+        return period_text(*map(_moment_text, self.moments))
+
+
+def _moment_text(moment: Any) -> str:
+    if moment is None or isinstance(moment, Expr):
+        return "" if moment is None else f"({moment.describe()})"
+    return moment_text(moment if isinstance(moment, str | Edge) else Time(moment))
+
+
+def placed(window: Window | None, scope: Scope, origin: float) -> Window | None:
+    """Return a window whose times count from `origin`. Raises Missing if one has no value."""
+    if not isinstance(window, Period):
+        return window
+
+    def place(moment: Any) -> Moment | None:
+        if moment is None or isinstance(moment, str | Edge):
+            return moment
+        return Time(float(value_of(moment, scope)), origin)
+
+    return Window(WindowKind.BETWEEN, *map(place, window.moments))
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class HistoryIs(RunExpectation):
     workload: Workload | None
     prop: str
@@ -73,8 +143,8 @@ class AcknowledgedWrites(RunExpectation):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Measure(RunExpectation):
-    """A number that is computed from the history and compared with operators."""
+class Measure(AsyncExpr, RunExpectation):
+    """A number that is computed from the history. Its value is an `Estimate`."""
 
     name: str
     """The name that the checkers use, such as "latency" or "error rate"."""
@@ -88,6 +158,20 @@ class Measure(RunExpectation):
     metric: Any = None
     """The name of a Prometheus metric, where `name` is "metric"."""
     labels: Any = None
+    nodes: Expr | None = None
+    """The nodes whose operations count. None means all."""
+    is_watched: bool = False
+    """Whether a condition reads it again and again. Without a window, it is of the present."""
+
+    @property
+    def query(self) -> tuple[str, tuple[Any, ...]]:
+        return "measure", ()
+
+    async def read(self, scope: Scope) -> Any:
+        try:
+            return await scope.system().read("measure", (self, scope))
+        except Missing as missing:
+            return missing
 
     def describe(self) -> str:
         words = [*([self.stat] if self.stat else []), self.name]
@@ -97,6 +181,7 @@ class Measure(RunExpectation):
         words += [f"of {describe(self.of).strip(chr(34))}"] if self.of is not None else []
         words += [f"of {describe(self.target)}"] if self.target is not None else []
         words += [f"on {self.on.name}"] if self.on is not None else []
+        words += [f"on {describe(self.nodes)}"] if self.nodes is not None else []
         words += [str(self.window)] if self.window is not None else []
         return " ".join(words)
 
@@ -204,6 +289,20 @@ class MatchesSchema(Expr):
         yield from self.problems(scope)
 
 
+def has_measure(thing: Any) -> bool:
+    """Return whether an expression has a measure, or a name that holds the value of one."""
+    if isinstance(thing, NamedValue) and isinstance(thing.known, MeasureValue):
+        return True
+    return isinstance(thing, Measure | Near | NotSlower) or (
+        isinstance(thing, Expr) and any(map(has_measure, thing.parts()))
+    )
+
+
+def judges_load(thing: Any) -> bool:
+    """Return whether a check is about the declared load, and means nothing under another one."""
+    return has_measure(thing) or any(isinstance(e, RequestsOf) for e in subexpressions(thing))
+
+
 def history(workload: Workload | None = None) -> HistoryOf:
     """Refer to the history of one workload, or of all workloads."""
     return HistoryOf(workload)
@@ -304,6 +403,23 @@ def of_metric(
     return Measure("metric", stat, window=window, target=t, metric=name, labels=labels)
 
 
+def on_nodes(measure: Expr, nodes: Expr) -> Expr:
+    """Restrict a measure to the operations that were sent to some nodes."""
+    assert isinstance(measure, Measure)
+    return replace(measure, nodes=nodes)
+
+
+def watched(measure: Expr) -> Expr:
+    """Mark a measure of a condition that is watched, so that it covers the last seconds."""
+    assert isinstance(measure, Measure)
+    return replace(measure, is_watched=True)
+
+
+def requests_of(workload: Workload) -> Expr:
+    """Return the requests that a workload has sent, as a list of records."""
+    return RequestsOf(workload)
+
+
 def no_log_line_matches(
     pattern: Any,
     of: Any = None,
@@ -369,3 +485,13 @@ def after_heal() -> Window:
 def between_marks(a: str, b: str) -> Window:
     """Select the operations that were due between two marks."""
     return Window(WindowKind.BETWEEN, a, b)
+
+
+def period(first: Any, last: Any) -> Window:
+    """Select the operations that were due between two marks, times or edges. None is open."""
+    return Period(WindowKind.BETWEEN, moments=(first, last))
+
+
+def edge(name: Literal["faults", "heal"]) -> Edge:
+    """Return the moment at which the first fault began, or at which the last one ended."""
+    return Edge(name)

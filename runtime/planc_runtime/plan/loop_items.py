@@ -9,7 +9,7 @@ from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_formatting import show
-from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.plan.value_range_checks import check_limit, is_lazy
 from planc_vocabulary import limits
 
 
@@ -21,5 +21,5 @@ def loop_items(values: Any) -> Sequence[Any]:
         check_limit(limits.REPEATS, max(0, numbers.stop - numbers.start))
         return numbers
     if isinstance(values, Iterable):
-        return list(values)
+        return values if is_lazy(values) and isinstance(values, list) else list(values)
     raise Missing(f"`for` needs a list, nodes or a range of whole numbers, not {show(values)}")

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Protocol
 
-from planc_runtime.errors import PlancError
+from planc_runtime.errors import Inconclusive, PlancError
 
 if TYPE_CHECKING:
     from planc_runtime.plan.nodeset import NodeSet, NodeView
@@ -46,6 +46,17 @@ class StatusUnavailable(NotObserved):
     def __init__(self, message: str, *, responded_before: bool = False) -> None:
         super().__init__(message)
         self.responded_before = responded_before
+
+
+class Undecided(NotObserved, Inconclusive):
+    """A measure is too uncertain for a comparison or a number. `or none` does not hide this.
+
+    `is_measured` is false if it has no value at all, as before a load has sent enough requests.
+    """
+
+    def __init__(self, message: str, *, is_measured: bool = False) -> None:
+        super().__init__(message)
+        self.is_measured = is_measured
 
 
 class NoColumn(Missing):
@@ -121,6 +132,9 @@ class SystemView(Protocol):
 
     def unique_number(self) -> int:
         """Return a number that no workload and no earlier evaluation in the scenario has used."""
+
+    def require_declared_load(self) -> None:
+        """Raise Undecided in a stress run, whose requests are not those that the plan declares."""
 
     async def read(self, what: str, arguments: tuple[Any, ...]) -> Any:
         """Fetch a value that is not observed continuously, such as metric, memory or python."""

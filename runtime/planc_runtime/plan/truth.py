@@ -8,7 +8,7 @@ from typing import Any
 from planc_runtime.plan.comparisons import Range, type_name, with_type
 from planc_runtime.plan.expr import describe, value_of
 from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.plan.scope import Missing, NodeDown, Scope, WrongType
+from planc_runtime.plan.scope import Missing, NodeDown, Scope, Undecided, WrongType
 
 QUANTIFIERS = ("all", "any")
 LIST_CONDITIONS = (*QUANTIFIERS, "same")
@@ -31,6 +31,10 @@ def either_is(deciding: bool, left: Any, right: Any, scope: Scope) -> bool:
     try:
         if is_true(left, scope) is deciding:
             return True
+    except Undecided:
+        if is_true(right, scope) is deciding:
+            return True
+        raise
     except NodeDown as down:
         if scope.omits_down_nodes:
             raise

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Any
+from decimal import Decimal
+from numbers import Number
+from typing import Any, SupportsFloat
 
 from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.interfaces.text_conversion import bytes_text, number_text, scalar_text
 from planc_runtime.plan.nodeset import Each, NodeSet
+from planc_runtime.plan.value_range_checks import is_lazy
 from planc_vocabulary.decimals import plain_number
 from planc_vocabulary.phrases import shorten
 
@@ -31,6 +34,8 @@ def as_text(value: Any) -> str:
             return ", ".join(value.names)
         case Each() if all(isinstance(item, str | int | float) for item in value):
             return ",".join(map(as_text, value))
+        case SupportsFloat():
+            return scalar_text(float(value))
         case _ if hasattr(value, "placement"):
             return str(value.name)
         case _:
@@ -60,6 +65,10 @@ def show(value: Any) -> str:
             text = number_text(value)
         case Each():
             text = _as_json(value)
+        case list() if is_lazy(value):
+            text = repr(value)
+        case Number() if not isinstance(value, int | Decimal):
+            text = str(value)
         case _:
             text = as_text(value)
     text = _visible(text[: _LONGEST + 1]) if isinstance(value, str | list | tuple | dict) else text

@@ -31,13 +31,18 @@ class GrowthCheck:
 
     def check(self, value: Any) -> None:
         """Raise CannotRun if the value is too large."""
-        items = value if isinstance(value, list) else []
+        items = value if isinstance(value, list) and not is_lazy(value) else []
         earlier = self._items
         if 0 < len(earlier) <= len(items) and all(map(operator.is_, earlier, items)):
             size = self._size - 1 + size_of(items[len(earlier) :])
         else:
             size = size_of(value)
         self._items, self._size = items, check_limit(CONSTANT_SIZE, size)
+
+
+def is_lazy(value: Any) -> bool:
+    """Return whether a list is a view of the history, whose length costs the plan no memory."""
+    return getattr(type(value), "is_lazy", False)
 
 
 def size_of(value: Any) -> int:
@@ -55,7 +60,7 @@ def _measure(value: Any, known: dict[int, tuple[int, int]], level: int) -> tuple
         return max(1, len(value)), 0
     if isinstance(value, int):
         check_limit(DIGITS, math.ceil(value.bit_length() * math.log10(2)))
-    if not isinstance(value, list | tuple | dict):
+    if not isinstance(value, list | tuple | dict) or is_lazy(value):
         return 1, 0
     if id(value) not in known:
         check_limit(VALUE_DEPTH, level + 1)

@@ -34,6 +34,8 @@ _PRECISION = 1e-9
 
 def measure(passed, measure, name, load, window, comparison, bound):
     limit = passed.record.plan.number(bound)
+    if load and not any(each.workload == load for each in passed.record.history):
+        raise CannotAudit("it covers some nodes, or a workload that has sent nothing")
     sent = [
         e for e in passed.record.history if _is_measured(e, name, load) and e.intended < passed.at
     ]

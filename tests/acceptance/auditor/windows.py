@@ -7,8 +7,10 @@ from math import inf
 
 from .outcomes import ROUNDING, CannotAudit
 
+_MOMENT = r'(?:"[^"]*"|[\d.]+m?s|faults|heal)'
 WINDOW = (
-    r'(?: (?P<window>(?:during|outside|before) faults|after heal|between "[^"]*" and "[^"]*"))?'
+    rf"(?: (?P<window>(?:during|outside) faults|(?:before|after) {_MOMENT}"
+    rf"|between {_MOMENT} and {_MOMENT}))?"
 )
 _SETTLING = 1.0
 
@@ -35,8 +37,24 @@ def within(window, operations, passed, *, settles=True):
         case "after heal":
             healed = max((each.end for each in faults), default=inf)
             return [each for each in operations if each.intended >= healed]
-    first, last = (_mark(name, passed) for name in re.findall('"([^"]*)"', window))
+    times = [_time_of(each, faults, passed) for each in re.findall(_MOMENT, window)]
+    if window.startswith("before"):
+        times.insert(0, -inf if window.endswith(('"', "heal")) else _time_of("0s", faults, passed))
+    first, last, *_ = *times, inf
     return [each for each in operations if first <= each.intended + ROUNDING < last]
+
+
+def _time_of(moment, faults, passed):
+    if moment.startswith('"'):
+        return _mark(moment.strip('"'), passed)
+    if moment == "faults":
+        return min((each.start for each in faults), default=inf)
+    if moment == "heal":
+        return max((each.end for each in faults), default=inf)
+    loads = [
+        e["t"] for e in passed.record.events_of("workload", phase="start") if e["t"] < passed.at
+    ]
+    return max(loads, default=0.0) + passed.record.plan.number(moment)
 
 
 def _mark(name, passed):

@@ -16,6 +16,7 @@ STATEMENTS = {
     "delays": ("measured_load", "slow_call"),
     "faults": ("measured_load", "measured_load"),
     "several-runs": ("load", "load", "measure", "rounds_of_a_load", "shared_load", "marked_loads"),
+    "measures-as-values": ("load", "measure_as_a_value", "measure_as_a_value", "measure"),
     "measured-parts": ("load_in_a_part", "load_in_a_part", "load_in_a_part", "measure_in_a_part"),
     "histories": ("checked_writes", "checked_writes"),
     "flows": ("flow", "flow", "flow"),
@@ -138,6 +139,14 @@ class LoadDraft(Draft):
         if not self.operations:
             return None
         return [f"expect ‹{self.measured()}›" for _ in range(self.random.randint(1, 3))]
+
+    def measure_as_a_value(self, place):
+        if not self.operations:
+            return None
+        name, lines = self.name("share"), self.load(place)
+        value = f"{self.share()}{self.choice(('', ' on site', ' after 0s'))}"
+        check = f"expect «{self.choice((name, f'{name} * 2', f'{name} + {self.share()}'))} >= 100%»"
+        return [f"let {name} = {value}", *lines, check]
 
     def measured(self) -> str:
         if self.chance(15):

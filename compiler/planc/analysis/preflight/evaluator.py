@@ -68,6 +68,7 @@ class Evaluator:
         if isinstance(part, m.TypedExpression):
             self.value(part, names)
         elif isinstance(part, m.Window):
+            self.visit((part.since, part.until), names)
             if part.form == "between":
                 self.windows.append((part, self.findings.reach))
         elif isinstance(part, m.Part):

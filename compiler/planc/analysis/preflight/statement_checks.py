@@ -389,7 +389,7 @@ class StatementChecker:
         if UNKNOWN not in self._marks:
             for window, reach in windows:
                 for name in (window.start, window.end):
-                    if name not in self._marks:
+                    if name is not None and name not in self._marks:
                         message = f'no mark "{name}" has been set when this is checked'
                         help = f'put `mark "{name}"` before the expectation'
                         with self.findings.reached(reach):

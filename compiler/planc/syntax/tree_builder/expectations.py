@@ -12,7 +12,14 @@ from planc.syntax.tree_builder.base import Children
 from planc.syntax.tree_builder.faults import Faults
 from planc.syntax.tree_builder.plain_rules import constant, node
 from planc.vocabulary.expectations import HISTORY_PROPERTIES, MODELS, NO_LOST_WRITES
-from planc_vocabulary.measures import GENERATED_RULES, PERCENTILE, STATISTICS, TARGET
+from planc_vocabulary.measures import (
+    GENERATED_RULES,
+    METRIC,
+    OPPOSITE_SYMBOLS,
+    PERCENTILE,
+    STATISTICS,
+    TARGET,
+)
 from planc_vocabulary.multiplicities import NEVER
 
 
@@ -24,6 +31,23 @@ class Expectations(Faults):
     at_most_once = constant("at most once")
     expect_levels_off = node(n.ExpectLevelsOff)
     window_between = node(n.Window, "between")
+    window_during = node(n.Window, "during faults")
+    window_outside = node(n.Window, "outside faults")
+    first_fault = constant("faults")
+    last_heal = constant("heal")
+
+    def window_before(self, span: Span, children: Children) -> n.Window:
+        if children[0] == "faults":
+            return n.Window(span, "before faults")
+        return n.Window(span, "between", None, children[0])
+
+    def window_after(self, span: Span, children: Children) -> n.Window:
+        if children[0] == "faults":
+            help = 'write `after heal`, or `between faults and "MARK"` to begin with the first one'
+            self.report("PLC0130", span, "`after faults` could mean two moments", help=help)
+        if children[0] in ("faults", "heal"):
+            return n.Window(span, "after heal")
+        return n.Window(span, "between", children[0])
 
     def expect(self, span: Span, children: Children) -> n.Expect:
         return n.Expect(span, children[0], xfail=children[1])
@@ -55,26 +79,33 @@ class Expectations(Faults):
     def expect_lost_write(self, span: Span, children: Children) -> n.ExpectHistory:
         return n.ExpectHistory(span, NO_LOST_WRITES, negated=True)
 
-    def expect_measure(self, span: Span, children: Children) -> n.ExpectMeasure:
-        measure, window, form, value, last = children
-        return n.ExpectMeasure(span, measure, form, value, window=self._one_window(window, last))
-
     def expect_measure_within(self, span: Span, children: Children) -> n.ExpectMeasure:
-        measure, window, amount, value, last = children
-        window = self._one_window(window, last)
-        return n.ExpectMeasure(span, measure, "within", value, amount, window)
+        subject, amount, value, window = children
+        return self._bound(span, subject, "within", value, amount, window)
 
     def expect_measure_baseline(self, span: Span, children: Children) -> n.ExpectMeasure:
-        measure, window, amount, last = children
-        window = self._one_window(window, last)
-        return n.ExpectMeasure(span, measure, "baseline", None, amount, window)
+        subject, _, amount, window = children
+        return self._bound(span, subject, "baseline", None, amount, window)
 
-    def _one_window(self, first: n.Window | None, last: n.Window | None) -> n.Window | None:
-        """Return the window of a measure, which may come before or after its bound."""
-        if first and last:
+    def _bound(
+        self,
+        span: Span,
+        subject: n.Expr,
+        form: str,
+        value: n.Expr | None,
+        amount: n.Expr | None,
+        last: n.Window | None,
+    ) -> n.ExpectMeasure:
+        """The window of a measure may come before or after its bound, with the same tree."""
+        if not isinstance(subject, n.Measure) or subject.window is None:
+            return n.ExpectMeasure(span, subject, form, value, amount, last)
+        if last:
             help = "write one `expect` for each window"
             self.report("PLC0141", last.span, "a measure has only one window", help=help)
-        return first or last
+        words = self.source.text[subject.span.start : subject.window.span.start].rstrip()
+        own = self.span(subject.span.start, subject.span.start + len(words))
+        measure = with_fields(subject, span=own, window=None)
+        return n.ExpectMeasure(span, measure, form, value, amount, subject.window)
 
     def expect_no_log_line(self, span: Span, children: Children) -> n.ExpectNoLogLine:
         target, search, pattern, ignoring, window, *excepted = children
@@ -127,6 +158,9 @@ class Expectations(Faults):
 
     def expect_condition(self, span: Span, children: Children) -> n.Expectation:
         condition, window = children
+        match condition:
+            case n.Binary(op=form, left=n.Measure(), right=limit) if form in OPPOSITE_SYMBOLS:
+                return self._bound(span, condition.left, form, limit, None, window)
         if isinstance(condition, n.PythonCall) and window is None:
             return n.ExpectPython(span, condition)
         return n.ExpectCondition(span, condition, window)
@@ -135,12 +169,15 @@ class Expectations(Faults):
         return n.ExpectPython(span, n.PythonCall(span, children[0], None))
 
     def measure(self, span: Span, children: Children) -> n.Measure:
-        (name, stat, target, *metric), of, workload = children
-        return n.Measure(span, name, stat, of and of.id, workload, target, *metric)
+        (name, stat, target, *metric), of, *on, window = children
+        return n.Measure(span, name, stat, of and of.id, tuple(on), window, target, *metric)
 
-    def metric(self, span: Span, children: Children) -> Any:
-        name, labels, target = children
-        return target, name, labels
+    def measured_metric(self, span: Span, children: Children) -> Any:
+        stat, name, labels, target = children
+        return METRIC, stat, target, name, labels
+
+    def measured_nodes(self, span: Span, children: Children) -> Any:
+        return self.targets(span, children)
 
 
 def _measured(name: str, words: list[str]) -> Callable[..., Any]:
@@ -153,19 +190,5 @@ def _measured(name: str, words: list[str]) -> Callable[..., Any]:
     )
 
 
-def _metric(stat: str) -> Callable[..., Any]:
-    return lambda self, span, children: ("metric", stat, *children[-1])
-
-
-for _word, _stat in (
-    ("increase", "increase"),
-    ("rate", "rate"),
-    ("highest", "max"),
-    ("lowest", "min"),
-    ("average", "mean"),
-):
-    setattr(Expectations, f"measured_{_word}", _metric(_stat))
 for _rule, (_row, _words) in GENERATED_RULES.items():
     setattr(Expectations, _rule, _measured(_row.name, _words))
-for _kind in ("during faults", "outside faults", "before faults", "after heal"):
-    setattr(Expectations, f"window_{_kind.split()[0]}", node(n.Window, _kind))

@@ -18,6 +18,7 @@ from planc.model.blocks import definitions
 from planc.model.changes import is_choice, makes_unique_value, reads_system
 from planc.tools.diff.revision_snapshot import Revision
 from planc.tools.diff.side_effects import is_floating
+from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.protocols import PROTOCOLS
 from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
 
@@ -49,8 +50,12 @@ _IGNORED = {
     "accepts",
     "is_checked",
 }
+UNSIGNED = "unsigned"
+"""The head of the form of a name that holds a measure which is never negative."""
 _OMITTED_IF_EMPTY = {"poll", "is_poll", "interval", "defaults", "own_mocks", "timeout_of_case"}
 """A plan that does not use these keeps the digests that its `allow change-...` lines name."""
+_OF_MEASURES = {"nodes", "since", "until"}
+"""These are omitted if empty for the same reason."""
 _UNORDERED = {
     "env",
     "files",
@@ -110,6 +115,7 @@ class Canonicalizer:
     def __init__(self, side: Revision, *, opaque: bool = False) -> None:
         self.side = side
         self.opaque = opaque
+        self._unsigned_names: set[str] = set()
         self._lets: dict[str, Form] = {}
 
     def of(self, part: Any, env: Env) -> Form:
@@ -122,12 +128,14 @@ class Canonicalizer:
 
     def plain(self, part: Part, env: Env, *without: str) -> Form:
         """Convert a part field by field."""
-        skipped = _IGNORED.union(without)
+        skipped = _IGNORED.union(without, ("is_watched",))
         if isinstance(part, m.Let | m.Declaration):
             skipped.add("name")
         rows = []
         for name, value in part.__dict__.items():
             if name in skipped or (name in _OMITTED_IF_EMPTY and not value):
+                continue
+            if isinstance(part, m.Measure | m.Window) and name in _OF_MEASURES and not value:
                 continue
             block = name in _BLOCKS and type(value) is tuple
             form = self.block(value, env) if block else self.of(value, env)
@@ -248,11 +256,12 @@ class Canonicalizer:
         if len(binds) > 1:
             binds.sort(key=lambda each: repr(self.of(each, env)))
         for bind in binds:
-            env[bind.name] = self.inlined(bind) or self.new_name(env)
+            env[bind.name] = self.inlined(bind) or self.at_uses(bind, self.new_name(env))
 
     def new_name(self, env: Env) -> Form:
         """Return a form that no visible name has."""
-        taken = (form[1] for form in env.values() if form[0] == "numbered")
+        forms = map(without_scale, env.values())
+        taken = (form[1] for form in forms if form[0] == "numbered")
         return ("numbered", max(taken, default=0) + 1)
 
     def call(self, part: m.ClientCall, env: Env) -> Form:
@@ -263,8 +272,32 @@ class Canonicalizer:
         )
 
     def bind(self, part: m.Bind, env: Env) -> Form:
+        if scaled := self._scaled_measure(part):
+            part = part.changed(value=scaled[2])
         form = self.plain(part, env, "name", "is_mutable", "is_update")
         return (*form, ("set", env.get(part.name))) if part.is_update else form
+
+    def _scaled_measure(self, bind: m.Bind) -> tuple[str, Form, m.Expression] | None:
+        """Return the operator, the constant and the measure of `let least = 60% * throughput`."""
+        match bind.value:
+            case m.Operator(op="*" | "/" as op, operands=(left, right)) if not bind.is_mutable:
+                for value, factor in ((left, right), (right, left))[: 1 + (op == "*")]:
+                    if (constant := self.of(factor, {}))[0] == "=" and self._is_unsigned(value):
+                        return op, constant, value
+        return None
+
+    def _is_unsigned(self, value: m.Expression | None) -> bool:
+        if isinstance(value, m.Reference):
+            return not value.key and value.name in self._unsigned_names
+        return isinstance(value, m.Measure) and not MEASURES[value.name].signed
+
+    def at_uses(self, bind: m.Bind, local: Form) -> Form:
+        """Return the form of a local name. A measure's factor counts where the name is used."""
+        scaled = self._scaled_measure(bind)
+        if bind.is_mutable or not (scaled or self._is_unsigned(bind.value)):
+            return local
+        self._unsigned_names.add(bind.name)
+        return (scaled[0], (UNSIGNED, local), scaled[1]) if scaled else (UNSIGNED, local)
 
     def inlined(self, bind: m.Bind) -> Form | None:
         """Return the value of a local name if it is a constant, or always the same nodes."""
@@ -441,6 +474,10 @@ def renamed_marks(old: m.Scenario, new: m.Scenario) -> Env:
 def _marks(scenario: m.Scenario) -> list[object]:
     names = (each.name for each in m.walk(scenario) if isinstance(each, m.Mark))
     return [each.value for each in names if isinstance(each, m.Constant)]
+
+
+def without_scale(form: Form) -> Form:
+    return without_scale(form[1]) if form[0] in ("*", "/", UNSIGNED) else form
 
 
 def _mark_name(name: str, env: Env) -> Form:

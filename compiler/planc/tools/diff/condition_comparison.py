@@ -17,6 +17,7 @@ from typing import Any
 
 from planc.tools.diff import regex_samples
 from planc.tools.diff.boundary_values import (
+    MEASURED,
     UNKNOWN,
     Comparands,
     RandomRange,
@@ -24,9 +25,10 @@ from planc.tools.diff.boundary_values import (
     constant_of,
     items,
 )
-from planc.tools.diff.canonical_form import Form, flat
+from planc.tools.diff.canonical_form import UNSIGNED, Form, flat
 from planc.tools.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict
 from planc.tools.diff.strictness import field
+from planc_vocabulary.measures import MEASURES
 
 Assignment = Mapping[Form, Any]
 """A value for each subject."""
@@ -52,6 +54,7 @@ def compare_conditions(old: Form, new: Form, columns: Columns = NO_COLUMNS) -> V
     """Return the verdict of replacing one condition with another, or None if they are identical."""
     if old == new:
         return None
+    old, new = _as_ratios(old), _as_ratios(new)
     space = _ValueSpace(columns)
     tests = space.test(old), space.test(new)
     candidate_values = {
@@ -67,6 +70,47 @@ def compare_conditions(old: Form, new: Form, columns: Columns = NO_COLUMNS) -> V
         if accepts_more and accepts_fewer:
             return DIFFERENT
     return WEAKER if accepts_more else STRONGER if accepts_fewer else NEUTRAL
+
+
+def _as_ratios(form: Form) -> Form:
+    """Rewrite `a < 2 * b` as a limit on `a / b`, if one is a measure that is never negative."""
+    match form:
+        case ("and" | "or" | "not" as op, *parts):
+            return (op, *map(_as_ratios, parts))
+        case ("<" | "<=" as op, left, right):
+            (low, a), (high, b) = _scaled(left), _scaled(right)
+            if low > 0 and high > 0 and any(map(_is_unsigned, (a, b))) and "=" not in (a[0], b[0]):
+                if repr(a) < repr(b):
+                    return op, ("ratio", a, b), ("=", "number", high / low)
+                return op, ("=", "number", low / high), ("ratio", b, a)
+    return form
+
+
+def _scaled(form: Form) -> tuple[float, Form]:
+    """Return the constant factor of a product or a quotient, and its other operand."""
+    match form:
+        case ("*", ("=", _, int() | float() as factor), other) | (
+            "*",
+            other,
+            ("=", _, int() | float() as factor),
+        ):
+            inner, subject = _scaled(other)
+            return factor * inner, subject
+        case ("/", other, ("=", _, int() | float() as divisor)) if divisor:
+            inner, subject = _scaled(other)
+            return inner / divisor, subject
+    return 1.0, form
+
+
+def _is_unsigned(form: Form) -> bool:
+    match form:
+        case (kind, _, str() as name) if kind == MEASURED:
+            return not MEASURES[name].signed
+        case (kind, _) if kind == UNSIGNED:
+            return True
+        case ("Measure", *_):
+            return not MEASURES[field(form, "name")].signed
+    return False
 
 
 def subjects(form: Form) -> frozenset[Form]:

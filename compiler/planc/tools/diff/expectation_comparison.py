@@ -357,6 +357,7 @@ def compare_measures(
     coverage_verdicts = [
         *compare_coverage(differ, a.of, b.of, scope),
         *compare_coverage(differ, a.workload, b.workload, scope),
+        *compare_coverage(differ, a.nodes, b.nodes, scope),
     ]
     if coverage_verdicts:
         shown = (differ.old.text(a.span), differ.new.text(b.span))

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from planc import model as m
 from planc.model.blocks import definitions
-from planc.tools.diff.canonical_form import Canonicalizer, Env, Form
+from planc.tools.diff.canonical_form import Canonicalizer, Env, Form, without_scale
 from planc.tools.diff.change_collector import Differ, Scope
 
 Body = tuple[m.Statement, ...]
@@ -32,7 +32,8 @@ class NamedBlock:
             if not (isinstance(statement, m.Bind) and canon.inlined(statement)):
                 self.statements.append(statement)
                 self.envs.append(env)
-                self.targets.append(frozenset(_targets(canon, statement, env, defined)))
+                targets = _targets(canon, statement, env, defined)
+                self.targets.append(frozenset(e and without_scale(e) for e in targets))
                 self.forms.append(canon.of(statement, env))
                 if defined:
                     self.forms[-1] += (self.targets[-1],)
@@ -75,7 +76,9 @@ def match_locals(differ: Differ, old: Body, new: Body, scope: Scope) -> tuple[En
     for are_alike in (has_same_name, has_same_value, lambda one, other: True):
         for one in list(before):
             if other := next((each for each in after if are_alike(one, each)), None):
-                names[0][one.name] = names[1][other.name] = differ.new_local()
+                local = differ.new_local()
+                for side, bind in enumerate((one, other)):
+                    names[side][bind.name] = canons[side].at_uses(bind, local)
                 before.remove(one)
                 after.remove(other)
     for side, binds in enumerate((before, after)):

@@ -7,7 +7,6 @@ otherwise inconclusive. Negation, `and` and `or` then follow Kleene's logic.
 
 from __future__ import annotations
 
-from math import isinf
 from typing import NamedTuple
 
 from planc_runtime.history.verdict import Result
@@ -52,20 +51,10 @@ def decide(left: Bounds, symbol: str, right: Bounds) -> Result:
     raise ValueError(f"{symbol!r} is not a comparison")
 
 
-def decide_within(found: Bounds, share: float, target: Bounds) -> Result:
-    """Decide whether a value differs from a target by at most a share of the target."""
-    if isinf(target.low) or isinf(target.high):
-        return result_of(False, share < 1 and _is_apart(found, share, target))
-    # The tolerance is linear in the target on each side of zero, so these targets are the extremes.
-    targets = [*target, *([0.0] if target.low < 0 < target.high else [])]
-    always = all(abs(value - each) <= share * abs(each) for value in found for each in targets)
-    return result_of(always, not always and _is_apart(found, share, target))
-
-
-def _is_apart(found: Bounds, share: float, target: Bounds) -> bool:
-    below = all(each - found.high > share * abs(each) for each in target if not isinf(each))
-    above = all(found.low - each > share * abs(each) for each in target if not isinf(each))
-    return (below and not isinf(target.low)) or (above and not isinf(target.high))
+def decide_in(found: Bounds, low: Bounds, high: Bounds) -> Result:
+    """Decide whether a value is in a range, which has both of its ends."""
+    results = {decide(found, ">=", low), decide(found, "<=", high)}
+    return result_of(results == {Result.PASSED}, Result.FAILED in results)
 
 
 def result_of(always: bool, never: bool) -> Result:

@@ -62,6 +62,8 @@ def _stress_and_declared(config: ScenarioConfig) -> Decision[Outcome]:
     first = yield replace(config, run=run, may_defer=run is Run.STRESS and _may_defer(config))
     if first.summary.run is not Run.STRESS or only_run or _would_end_alike(first, config):
         return Outcome.of(first)
+    if first.notes.needs_declared_load and first.summary.verdict is ScenarioVerdict.INCONCLUSIVE:
+        return Outcome.of((yield first.with_failures(config)))
     if _may_be_overloaded(first):
         from planc_runtime.engine.attempts.repetitions import with_pairs
 

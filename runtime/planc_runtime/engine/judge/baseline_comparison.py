@@ -91,7 +91,7 @@ class Comparison:
 
 
 def judge_regression(claim: NoRegression, record: RunRecord) -> Verdict:
-    return judged(partial(_not_slower, claim, record), claim.measure, record, claim.name)
+    return judged(partial(_not_slower, claim, record), [claim.measure], record, claim.name)
 
 
 def _not_slower(claim: NoRegression, record: RunRecord, view: OverloadCorrection) -> Verdict:
@@ -194,7 +194,7 @@ def parts(
     spans = timeline.intervals(window)
     baseline_end = min((fault.start for fault in timeline.faults), default=inf)
     if not timeline.faults and window.kind is WindowKind.BETWEEN:
-        baseline_end = timeline.marks[window.first]
+        baseline_end = timeline.ends_of(window)[0] if window.first is not None else inf
     rest = spans.within(baseline_end, inf) if baseline_end < inf else Intervals()
     if window.kind is WindowKind.BEFORE_FAULTS or rest.duration <= 0:
         return None, Part(chosen, spans)

@@ -24,7 +24,6 @@ from planc_runtime.engine.record.claims import (
     NoRegression,
     Property,
     Seen,
-    Tolerated,
 )
 from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history.verdict import Result, Verdict
@@ -56,10 +55,6 @@ def _verdict(claim: Claim, record: RunRecord) -> Verdict:
             from planc_runtime.engine.judge.measures import judge_limit
 
             return judge_limit(claim, record)
-        case Tolerated():
-            from planc_runtime.engine.judge.measures import judge_tolerance
-
-            return judge_tolerance(claim, record)
         case NoRegression():
             from planc_runtime.engine.judge.baseline_comparison import judge_regression
 

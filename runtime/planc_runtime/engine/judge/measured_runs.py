@@ -18,6 +18,7 @@ _AROUND_FAULTS = (WindowKind.BEFORE_FAULTS, WindowKind.DURING_FAULTS)
 
 def runs_of(measure: Measured, record: RunRecord) -> MeasuredRuns:
     """Return the scenario since the last boundary that leaves something to measure."""
+    record = record if measure.taken is None else record.as_of(measure.taken)
     whole, window = MeasuredRuns.of(record), measure.window or Window()
     if window.kind is WindowKind.BETWEEN:
         return whole

@@ -4,13 +4,15 @@ one.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
+from itertools import islice
 from math import inf, isinf
 
 from planc_runtime.checkers.measures import Measurement, better_when, counted, sampled
-from planc_runtime.checkers.measures.interval_comparison import Bounds, decide, decide_within
+from planc_runtime.checkers.measures.arithmetic import extent
+from planc_runtime.checkers.measures.interval_comparison import Bounds, decide, decide_in
 from planc_runtime.engine.judge.measured_runs import runs_of
 from planc_runtime.engine.judge.outage_claims import as_if_recovered
 from planc_runtime.engine.judge.overload_correction import (
@@ -31,69 +33,75 @@ from planc_runtime.engine.record.claims import (
     Limit,
     Measured,
     Quantity,
-    Tolerated,
+    measures_of,
 )
 from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import with_absences
+from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.unit_formatting import show, show_apart
 from planc_runtime.plan.scope import Missing
-from planc_vocabulary.measures import ERROR_MEASURES, MEASURES_BY_LABEL, METRIC
+from planc_vocabulary.excuses import ExcuseRule
+from planc_vocabulary.measures import ERROR_MEASURES, MEASURES_BY_LABEL
 from planc_vocabulary.result_kinds import PERIOD, ResultKind
 
 _WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
 
 
 def judge_limit(claim: Limit, record: RunRecord) -> Verdict:
-    wanted = claim.measure
+    wanted = claim.subject if isinstance(claim.subject, Measured) else None
 
     def check(view: OverloadCorrection) -> Verdict:
-        found, limit = (measurement_of(each, record, view) for each in (wanted, claim.limit))
-        if limit.value is None:
-            return _unmeasured(claim.limit, limit)
-        compare = partial(decide, symbol=claim.symbol, right=limit.interval)
-        verdict = _verdict(wanted, found, claim.symbol, limit, compare)
+        found, *limits = (measurement_of(e, record, view) for e in (claim.subject, *claim.limits))
+        for quantity, limit in zip(claim.limits, limits, strict=True):
+            if limit.value is None:
+                return _unmeasured(quantity, limit)
+        compare = _comparison(claim.symbol, limits)
+        verdict = _verdict(claim, found, limits, compare)
+        if wanted is None:
+            for each in islice(measures_of(claim.subject), 1):
+                verdict = _with_examples(verdict, each, record, is_too_good=None)
+            return verdict
         if _needs_errors(wanted, compare, verdict.result):
             verdict.data.update({CLAIMS_ERRORS: True, OUTAGE_OF: [wanted.workload, wanted.of]})
             if _needs_outage(wanted, record, compare, verdict.result):
                 verdict.data[CLAIMS_OUTAGE] = True
-        is_too_good = _is_too_good(wanted, found, limit.value, compare)
+        is_too_good = _is_too_good(wanted, found, limits[0].value or 0.0, compare)
         return _with_examples(verdict, wanted, record, is_too_good=is_too_good)
 
-    return judged(check, wanted, record, claim.text, name=wanted.name)
+    return judged(check, claim.measures, record, claim.text, name=wanted.name if wanted else "")
 
 
-def judge_tolerance(claim: Tolerated, record: RunRecord) -> Verdict:
-    wanted, relation = claim.measure, f"within {show(claim.share, 'ratio')} of"
-
-    def check(view: OverloadCorrection) -> Verdict:
-        found, target = (measurement_of(each, record, view) for each in (wanted, claim.target))
-        if target.value is None:
-            return _unmeasured(claim.target, target)
-        compare = partial(decide_within, share=claim.share, target=target.interval)
-        verdict = _verdict(wanted, found, relation, target, compare)
-        is_too_good = _is_too_good(wanted, found, target.value, compare)
-        return _with_examples(verdict, wanted, record, is_too_good=is_too_good)
-
-    return judged(check, wanted, record, claim.text)
+def _comparison(symbol: str, limits: Sequence[Measurement]) -> Callable[[Bounds], Result]:
+    if symbol == "in":
+        return partial(decide_in, low=extent(limits[0]), high=extent(limits[1]))
+    return partial(decide, symbol=symbol, right=extent(limits[0]))
 
 
-def judged(check: Check, wanted: Measured, record: RunRecord, text: str, name: str = "") -> Verdict:
+def judged(
+    check: Check, measures: Sequence[Measured], record: RunRecord, text: str, name: str = ""
+) -> Verdict:
     """Return the verdict of a check, with what a busy host or an excuse has to do with it."""
     from planc_runtime.engine.judge.measure_excuses import covered_operations, with_excuses
 
+    if not measures:
+        return check(AS_RECORDED)
     try:
         verdict = OverloadCheck(record).check_with_correction(check, name)
     except (KeyError, Missing) as missing:
         return Verdict(Result.INCONCLUSIVE, no_mark(missing), text)
-    if wanted.of_nodes or "value" not in verdict.data or verdict.result is not Result.PASSED:
+    if "value" not in verdict.data or verdict.result is not Result.PASSED:
         return verdict
-    runs, window = runs_of(wanted, record), wanted.window or Window()
-    history, timeline = operations_of(wanted, runs), timeline_of(wanted.workload, runs)
-    covered = covered_operations(wanted.name, wanted.of, history, timeline, window)
-    return with_excuses(verdict, check, covered)
+    covered: dict[ExcuseRule, dict[int, Operation]] = {}
+    for wanted in (each for each in measures if not each.of_nodes):
+        runs, window = runs_of(wanted, record), wanted.window or Window()
+        history, timeline = operations_of(wanted, runs), timeline_of(wanted.workload, runs)
+        found = covered_operations(wanted.name, wanted.of, history, timeline, window)
+        for rule, operations in found.items():
+            covered.setdefault(rule, {}).update((each.index, each) for each in operations)
+    return with_excuses(verdict, check, {rule: [*e.values()] for rule, e in covered.items()})
 
 
 def counted_errors(wanted: Measured, record: RunRecord) -> set[int]:
@@ -110,9 +118,12 @@ def counted_errors(wanted: Measured, record: RunRecord) -> set[int]:
 
 
 def _with_examples(
-    verdict: Verdict, wanted: Measured, record: RunRecord, *, is_too_good: bool
+    verdict: Verdict, wanted: Measured, record: RunRecord, *, is_too_good: bool | None
 ) -> Verdict:
-    """Quote the requests that have broken a limit, or the errors that leave it undecided."""
+    """Quote the requests that have broken a limit, or the errors that leave it undecided.
+
+    `is_too_good` is None after arithmetic, which hides the direction in which a limit is broken.
+    """
     if verdict.result is Result.PASSED or wanted.of_nodes or "shares" in verdict.data:
         return verdict
     from planc_runtime.checkers.measures import offenders
@@ -121,7 +132,7 @@ def _with_examples(
     timeline, sent = runs.timeline(), with_absences(operations_of(wanted, runs).operations)
     chosen, _ = sampled(wanted.name, counted(wanted.name, sent, wanted.of), timeline, window)
     failed = [each for each in chosen if not each.served]
-    if verdict.result is Result.FAILED:
+    if verdict.result is Result.FAILED and is_too_good is not None:
         spans = timeline.intervals(window)
         if served := offenders.served_offenders(
             wanted.name, chosen, spans, is_too_good=is_too_good
@@ -177,30 +188,30 @@ def _needs_outage(
 
 
 def _unmeasured(quantity: Quantity, found: Measurement) -> Verdict:
-    assert isinstance(quantity, Measured)
-    return Verdict(Result.INCONCLUSIVE, f"{quantity.text} could not be measured: {found.reason}")
+    text = quantity.text if isinstance(quantity, Measured) else "the limit"
+    return Verdict(Result.INCONCLUSIVE, f"{text} could not be measured: {found.reason}")
 
 
 def _verdict(
-    wanted: Measured,
+    claim: Limit,
     measurement: Measurement,
-    relation: str,
-    limit: Measurement,
+    limits: Sequence[Measurement],
     compare: Callable[[Bounds], Result],
 ) -> Verdict:
     """Return the verdict on a measurement that must have a relation, such as `<`, to a limit."""
-    limit = replace(limit, unit=measurement.unit)
-    requirement = f"{relation} {limit.text}"
+    wanted, relation = claim.subject, claim.symbol
+    limits = [replace(each, unit=measurement.unit) for each in limits]
+    limit, requirement = limits[0], f"{relation} {'..'.join(each.text for each in limits)}"
     data = {
         "value": measurement.value,
         "unit": measurement.unit,
         "samples": measurement.samples,
         **measurement.data,
     }
-    if better := better_when(wanted.name, measurement.unit):
+    if isinstance(wanted, Measured) and (better := better_when(wanted.name, measurement.unit)):
         data["better"] = better
     if measurement.value is None:
-        of_nodes = wanted.name == METRIC or MEASURES_BY_LABEL[wanted.name].of_nodes
+        of_nodes = all(each.of_nodes for each in measures_of(wanted))
         kind = ResultKind.CHECK if of_nodes else ResultKind.VACUOUS
         return Verdict(Result.INCONCLUSIVE, measurement.reason, requirement, (), data, kind)
     where = ""
@@ -216,8 +227,8 @@ def _verdict(
     shown = measurement.text
     if shown == limit.text and measurement.value is not None and limit.value is not None:
         shown, bound = show_apart(measurement.value, limit.value, measurement.unit)
-        requirement = f"{relation} {bound}"
-    text = ", ".join(filter(None, (f"{wanted.text} was {shown}{where}", measurement.note)))
+        requirement = f"{relation} {'..'.join([bound, *(each.text for each in limits[1:])])}"
+    text = ", ".join(filter(None, (f"{claim.subject_text} was {shown}{where}", measurement.note)))
     if result is Result.PASSED:
         data.pop(PERIOD, None)
         return Verdict(result, text, requirement, (), data)
@@ -230,7 +241,7 @@ def _verdict(
                 f"to {show(high, measurement.unit)}"
             )
         reasons = dict.fromkeys(
-            filter(None, (measurement.reason if low < high else "", limit.reason))
+            filter(None, (measurement.reason if low < high else "", *(e.reason for e in limits)))
         )
         text = f"{text}: {'; '.join(reasons)}"
     return Verdict(result, text, requirement, measurement.evidence, data)

@@ -69,6 +69,7 @@ class OverloadCorrection:
             ],
             marks={name: self._corrected(at) for name, at in timeline.marks.items()},
             loads=None if timeline.loads is None else self._spans(timeline.loads),
+            clock=self._corrected,
         )
 
     def _spans(self, intervals: Intervals) -> Intervals:

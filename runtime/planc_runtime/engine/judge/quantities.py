@@ -9,29 +9,51 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from math import inf
+from typing import cast
 
 from planc_runtime.checkers.measures import Measurement, measure
+from planc_runtime.checkers.measures.arithmetic import computed
 from planc_runtime.checkers.measures.interval_comparison import Bounds
+from planc_runtime.checkers.measures.measurement import no_measurement
 from planc_runtime.checkers.measures.prometheus import of_metric
 from planc_runtime.engine.judge.measured_runs import runs_of
 from planc_runtime.engine.judge.overload_correction import OverloadCorrection
 from planc_runtime.engine.judge.selection import MeasuredRuns, shared_history, timeline_of
-from planc_runtime.engine.record.claims import Measured, MetricSamples, Quantity
+from planc_runtime.engine.record.claims import Computed, Measured, MetricSamples, Quantity, Recent
 from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history import History
-from planc_runtime.history.windows import Intervals, Window
+from planc_runtime.history.windows import Intervals, Time, Window
 from planc_vocabulary.measures import MEASURES_BY_LABEL
+
+_SLACK = 0.05
+"""The seconds by which the end of a block may precede the time that the plan gives for it."""
 
 
 def measurement_of(quantity: Quantity, record: RunRecord, view: OverloadCorrection) -> Measurement:
     """Raises KeyError for a mark that was never set, and Missing for a metric without samples."""
-    if not isinstance(quantity, Measured):
-        return Measurement(quantity, "", 1)
+    match quantity:
+        case Measured():
+            return _of_measure(quantity, record, view)
+        case Recent():
+            return cast("Measurement", quantity.found)
+        case Computed():
+            operands = [measurement_of(each, record, view) for each in quantity.operands]
+            return computed(quantity.symbol, operands)
+    return Measurement(quantity, "", 1)
+
+
+def _of_measure(quantity: Measured, record: RunRecord, view: OverloadCorrection) -> Measurement:
     runs = runs_of(quantity, record)
     if quantity.metric is not None:
         found = _of_metric(quantity, quantity.metric, runs)
     else:
         found = of_operations(quantity, runs, view, operations_of(quantity, runs))
+    if quantity.nodes is not None:
+        found = _with_unplaced_errors(found, quantity, runs, view)
+    last = quantity.window.last if quantity.window else None
+    if isinstance(last, Time) and last.origin + last.seconds > runs.record.progress.now + _SLACK:
+        reason = f"the window {quantity.window} had not ended; lengthen the run, or check it later"
+        return no_measurement(found.unit, reason)
     if runs.judged_until == -inf:
         return found
     left_out = f"without the runs that were judged at {runs.judged_until:.1f} s"
@@ -41,7 +63,22 @@ def measurement_of(quantity: Quantity, record: RunRecord, view: OverloadCorrecti
 
 
 def operations_of(wanted: Measured, runs: MeasuredRuns) -> History:
-    return runs.history if wanted.on is None else runs.history.of_workload(wanted.on.name)
+    history = runs.history if wanted.on is None else runs.history.of_workload(wanted.on.name)
+    nodes = wanted.nodes
+    return history if nodes is None else history.where(lambda o: o.display_node in nodes)
+
+
+def _with_unplaced_errors(
+    found: Measurement, wanted: Measured, runs: MeasuredRuns, view: OverloadCorrection
+) -> Measurement:
+    """Widen a measure of some nodes by the unserved operations whose node is not known."""
+    nodes, sent = wanted.nodes or (), operations_of(replace(wanted, nodes=None), runs)
+    if all(each.node is not None or each.served for each in sent):
+        return found
+    possible = sent.where(lambda o: o.display_node in nodes or (o.node is None and not o.served))
+    other = of_operations(wanted, runs, view, possible)
+    reason = "some requests that were not served may have been meant for these nodes"
+    return found if other.value is None else found.widened(other.interval, reason)
 
 
 def of_operations(

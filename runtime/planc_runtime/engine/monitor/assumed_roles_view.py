@@ -53,6 +53,9 @@ class HypotheticalView:
     def failed(self) -> bool:
         return self._view.failed()
 
+    def require_declared_load(self) -> None:
+        self._view.require_declared_load()
+
     def unique_number(self) -> int:
         return self._view.unique_number()
 

@@ -38,6 +38,7 @@ from planc_runtime.plan.scope import (
     NotObserved,
     Scope,
     StatusUnavailable,
+    Undecided,
     WrongItems,
     WrongType,
 )
@@ -68,6 +69,8 @@ class Sample:
     """The (cluster, role) pairs that the condition refers to."""
     doubt: str = ""
     """Why a `fails` that holds is no evidence of a rejection. Only expectations heed it."""
+    lacks_measure: bool = field(default=False, kw_only=True)
+    """Whether a measure left it undecided. `doubt` is then set if that measure had a value."""
     quotes: Sequence[Quote] = ()
     calls: Sequence[CallOutcome] = ()
     """The outcomes of the calls that the condition has made."""
@@ -88,6 +91,10 @@ class Sample:
     @property
     def examples(self) -> list[Exchange]:
         return examples_of(self.quotes)
+
+    @property
+    def awaits_nodes(self) -> bool:
+        return self.holds is None and bool(self.unknowns) and not self.lacks_measure
 
     @property
     def unseen(self) -> bool:
@@ -206,6 +213,9 @@ def _with_evidence(
     if isinstance(missing, Incomparable):
         error, is_of_types = missing.message, isinstance(missing, WrongType)
         return Sample(None, seen, condition_error=error, is_type_error=is_of_types, roles=roles)
+    if isinstance(missing, Undecided):
+        doubt = missing.message if missing.is_measured else ""
+        return Sample(None, seen, [missing.message], roles=roles, doubt=doubt, lacks_measure=True)
     unavailable = [
         each for each in (missing, *scope.replaced) if isinstance(each, StatusUnavailable)
     ]

@@ -20,7 +20,9 @@ from planc_runtime.clients.http_body import fields_of
 from planc_runtime.engine.monitor.prometheus_parser import (
     InvalidMetrics,
     Labels,
+    LabelValues,
     has_metric,
+    is_between,
     label_names,
     series,
 )
@@ -175,7 +177,7 @@ class MetricsScraper:
                         file.write(reading.page or b"")
 
     def scraped(
-        self, nodes: Iterable[ClusterNode], name: str, labels: Mapping[str, str]
+        self, nodes: Iterable[ClusterNode], name: str, labels: Mapping[str, LabelValues]
     ) -> dict[str, ScrapedMetric]:
         """Return the series of a metric for each node. Raises Missing if no node exposed it.
 
@@ -287,8 +289,11 @@ def default_request(node: ClusterNode) -> Http:
     return Http("GET", "/metrics", port=ports[0] if ports else None)
 
 
-def _check_labels(pages: list[str], name: str, labels: Mapping[str, str]) -> None:
+def _check_labels(pages: list[str], name: str, labels: Mapping[str, LabelValues]) -> None:
     """Raise Missing where a selector uses a label that no series of the metric ever had."""
+    for label, values in labels.items():
+        if not isinstance(values, str) and any(isinstance(each, tuple) for each in values):
+            _check_numbers(pages, name, label)
     wanted = {label for label, value in labels.items() if value}
     known: set[str] = set()
     for page in reversed(pages):
@@ -298,6 +303,14 @@ def _check_labels(pages: list[str], name: str, labels: Mapping[str, str]) -> Non
     unknown = ", ".join(f"`{label}`" for label in sorted(wanted - known))
     fix = f"its labels are {', '.join(sorted(known))}" if known else "it has no labels"
     raise Missing(f"no series of {name} has a label {unknown}; {fix}")
+
+
+def _check_numbers(pages: list[str], name: str, label: str) -> None:
+    """Raise Missing if a label has values such as `5xx`, which no range can select."""
+    values = {dict(key).get(label, "") for page in pages for key in series(page, name)} - {""}
+    if values and not any(map(is_between, values)):
+        listed = ", ".join(sorted(values))
+        raise Missing(f"the label `{label}` of {name} is no number, but {listed}; write a list")
 
 
 def _scraped(readings: list[Reading], values: list[dict[Labels, float]]) -> ScrapedMetric:

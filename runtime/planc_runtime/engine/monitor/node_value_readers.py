@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from dataclasses import dataclass, field
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -14,6 +15,7 @@ from planc_runtime.engine.nodes.probe_client import ProbeFailed
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.probes.readiness import Readiness
 from planc_runtime.engine.state.cluster_view import Reader
+from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.engine.usercode.dispatcher import UserCode
@@ -22,11 +24,14 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import CountsConnections, CrashesChildren
 from planc_runtime.plan.expr import Qualified, Refuted
 from planc_runtime.plan.nodeset import Each, NodeSet, NodeView
-from planc_runtime.plan.scope import Missing, NodeDown, NotNodes
+from planc_runtime.plan.scope import Missing, NodeDown, NotNodes, NotObserved
 
 if TYPE_CHECKING:
     from planc_runtime.engine.monitor.failovers import Failovers
     from planc_runtime.engine.monitor.majority_service import MajorityService
+
+_CPU_PERIOD = 0.5
+"""The seconds over which `cpu` measures. The kernel counts in hundredths of a second."""
 
 
 @dataclass(eq=False, repr=False)
@@ -38,6 +43,7 @@ class ValueReaders:
     faults: ActiveFaults
     oplog: OperationLog
     extender: WaitExtender
+    observations: Observations
     _failovers: Failovers | None = None
     _majorities: dict[tuple[tuple[NodeView, ...], float], MajorityService] = field(
         default_factory=dict
@@ -50,6 +56,8 @@ class ValueReaders:
             "failed_over": self._failed_over,
             "majority_serves": self._majority_serves,
             "memory": partial(_of_each, partial(self._resource, "memory")),
+            "cpu": self._cpu,
+            "leader_changes": self._leader_changes,
             "open_files": partial(_of_each, partial(self._resource, "files")),
             "connections": partial(_of_each, self._connections),
             "children": partial(_of_each, self._children),
@@ -93,6 +101,37 @@ class ValueReaders:
 
     async def _resource(self, name: str, node: ClusterNode) -> Any:
         return (await resource_usage(node, self.topology.world))[name]
+
+    async def _cpu(self, target: NodeSet) -> Any:
+        """Measure all nodes over the same period."""
+        world, earlier = self.topology.world, dict[ClusterNode, tuple[float, float]]()
+
+        async def used(node: ClusterNode) -> tuple[float, float]:
+            usage = await resource_usage(node, world)
+            if "cpu" not in usage:
+                raise NotSupported(world.name, "measure the CPU use of nodes")
+            if not node.running:
+                raise Missing(f"{node.display_name} is not running")
+            return usage["cpu"], world.now()
+
+        async def begin(node: ClusterNode) -> None:
+            earlier[node] = await used(node)
+
+        async def share(node: ClusterNode) -> float:
+            (before, began), (after, ended) = earlier[node], await used(node)
+            if after < before:
+                raise Missing(f"a process of {node.display_name} has just ended")
+            return (after - before) / (ended - began)
+
+        await _of_each(begin, target)
+        await asyncio.sleep(_CPU_PERIOD)
+        return await _of_each(share, target)
+
+    async def _leader_changes(self, target: NodeSet) -> int:
+        leaders = [self.observations.leaders.get(each, []) for each in target.clusters]
+        if not all(leaders):
+            raise NotObserved("no node has been seen in the role `leader`")
+        return sum(node in target.nodes for each in leaders for node in each[1:])
 
     async def _connections(self, node: ClusterNode) -> int:
         world = self.topology.world

@@ -21,7 +21,13 @@ class InvalidMetrics(Exception):
     """The lines of a metric, or a selector, are malformed."""
 
 
-def series(page: str, name: str, labels: Mapping[str, str] | None = None) -> dict[Labels, float]:
+LabelValues = str | tuple[str | tuple[float, float], ...]
+"""The value that a label must have, or several alternatives. A pair is a range of numbers."""
+
+
+def series(
+    page: str, name: str, labels: Mapping[str, LabelValues] | None = None
+) -> dict[Labels, float]:
     """Return the samples of a metric that have all `labels`, keyed by their label sets.
 
     `name` is the sample name, such as `x_total`, `x_bucket` or `x_count`. Raises InvalidMetrics.
@@ -35,12 +41,25 @@ def series(page: str, name: str, labels: Mapping[str, str] | None = None) -> dic
     return found
 
 
-def _matches(labels: Mapping[str, str], name: str, wanted: str) -> bool:
+def _matches(labels: Mapping[str, str], name: str, wanted: LabelValues) -> bool:
     value = labels.get(name, "")
+    if not isinstance(wanted, str):
+        return any(
+            _matches(labels, name, each) if isinstance(each, str) else is_between(value, *each)
+            for each in wanted
+        )
     if value == wanted or name not in _NUMERIC_LABELS:
         return value == wanted
     try:
         return float(value) == float(wanted)
+    except ValueError:
+        return False
+
+
+def is_between(value: str, low: float = -math.inf, high: float = math.inf) -> bool:
+    """Return whether the value of a label is a number in a range."""
+    try:
+        return low <= float(value) <= high
     except ValueError:
         return False
 

@@ -12,9 +12,7 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import NotSupported, PlancError
-from planc_runtime.faults.target_resolver import resolve_nodes
 from planc_runtime.interfaces.backend import HasProbes, World
-from planc_runtime.plan.expr import Expr
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.scenario_runs import Run
 
@@ -44,12 +42,13 @@ class ResourceGauges:
             self._task.cancel()
             await asyncio.gather(self._task, return_exceptions=True)
 
-    def readings(self, target: Expr, what: str) -> Mapping[str, Sequence[tuple[float, float]]]:
-        """Return the (time, value) readings of "memory" or "files" for each node of a target.
+    def readings(
+        self, nodes: Sequence[ClusterNode], what: str
+    ) -> Mapping[str, Sequence[tuple[float, float]]]:
+        """Return the (time, value) readings of "memory" or "files" for each of some nodes.
 
         The lists are empty if the backend cannot measure the resource.
         """
-        nodes = resolve_nodes(target, self._context, self._topology, self._context.rng("gauges"))
         return {
             node.display_name: [
                 (at, float(found[what])) for at, found in self._of(node.machine) if what in found

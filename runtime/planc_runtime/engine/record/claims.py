@@ -10,9 +10,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum
 from math import inf
-from typing import Literal
+from typing import Any, Literal
 
-from planc_runtime.engine.record.facts import ClientFacts
+from planc_runtime.engine.record.facts import ClientFacts, Progress
 from planc_runtime.history.scraped_metric import ScrapedMetric
 from planc_runtime.history.verdict import Concern, Verdict
 from planc_runtime.history.windows import Window
@@ -116,6 +116,10 @@ class Measured:
     readings: Mapping[str, Sequence[tuple[float, float]]] | None = None
     """For a resource of nodes, the times and the values of each node's readings."""
     metric: MetricSamples | None = None
+    nodes: tuple[str, ...] | None = None
+    """The display names of the nodes whose operations count. None means all."""
+    taken: Progress | None = None
+    """How far the run was when an expression took the value. None means the claim's own line."""
 
     @property
     def workload(self) -> str | None:
@@ -126,28 +130,49 @@ class Measured:
         return self.readings is not None or self.metric is not None
 
 
-Quantity = Measured | float
+@dataclass(frozen=True, slots=True)
+class Recent:
+    """A measure of the last seconds, as a watched condition has seen it. It is not stored."""
+
+    text: str
+    found: Any
+    """Its `Measurement`."""
+
+
+@dataclass(frozen=True, slots=True)
+class Computed:
+    """The result of `+`, `-`, `*`, `/` or `abs`."""
+
+    symbol: str
+    operands: tuple[Quantity, ...]
+
+
+Quantity = Measured | Computed | Recent | float
 """An operand of a comparison. `judge/quantities.py` turns it into an interval."""
+
+
+def measures_of(*quantities: Quantity) -> Iterator[Measured]:
+    for each in quantities:
+        if isinstance(each, Computed):
+            yield from measures_of(*each.operands)
+        elif isinstance(each, Measured):
+            yield each
 
 
 @dataclass(frozen=True, slots=True)
 class Limit:
-    """`MEASURE < LIMIT`, with any symbol of a comparison."""
+    """`SUBJECT < LIMIT` with any symbol of a comparison, or `SUBJECT in LOW..HIGH`."""
 
     text: str
-    measure: Measured
+    subject: Quantity
+    subject_text: str
     symbol: str
-    limit: Quantity
+    limits: tuple[Quantity, ...]
+    """`in` has the two ends of its range."""
 
-
-@dataclass(frozen=True, slots=True)
-class Tolerated:
-    """`MEASURE within SHARE of TARGET`."""
-
-    text: str
-    measure: Measured
-    share: float
-    target: Quantity
+    @property
+    def measures(self) -> list[Measured]:
+        return list(measures_of(self.subject, *self.limits))
 
 
 @dataclass(frozen=True, slots=True)
@@ -179,7 +204,7 @@ class Compound:
     parts: tuple[Claim, ...]
 
 
-Claim = Seen | Property | Durability | Limit | Tolerated | NoRegression | NoGrowth | Compound
+Claim = Seen | Property | Durability | Limit | NoRegression | NoGrowth | Compound
 
 
 def leaves(claim: Claim) -> Iterator[Claim]:

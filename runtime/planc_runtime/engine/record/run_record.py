@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Hashable, Sequence
+from dataclasses import replace
 from typing import Any, TypeVar
 
 from planc_runtime.clients.error_samples import ErrorSamples
@@ -22,7 +23,7 @@ from planc_runtime.engine.record.facts import (
     Rules,
     WorkloadFacts,
 )
-from planc_runtime.history import History
+from planc_runtime.history import History, Operation, Outcome
 from planc_runtime.history.windows import Timeline
 
 F = TypeVar("F", bound=Fact)
@@ -60,6 +61,16 @@ class RunRecord:
         """Append a fact, unless it is the present state already."""
         if self._facts[type(fact)].get(fact.key) != fact:
             self.append(fact)
+
+    def as_of(self, progress: Progress) -> RunRecord:
+        """Return the record as it was when the run had made some progress."""
+        earlier = RunRecord()
+        earlier.history, earlier.errors = history_at(self.history.operations, progress), self.errors
+        for entry in self.entries:
+            earlier.append(entry)
+            if isinstance(entry, Progress) and entry == progress:
+                break
+        return earlier
 
     def forget_evidence(self, claim: int) -> None:
         """End the examination of a claim. A later one must see the system as it is then."""
@@ -125,3 +136,18 @@ class RunRecord:
         windows = [each.window for each in self.faults if each.window is not None]
         marks = {each.name: each.at for each in self.facts(Mark)}
         return Timeline(0.0, self.progress.now, windows, marks)
+
+
+def history_at(operations: Sequence[Operation], progress: Progress) -> History:
+    """Return the history that a run had at some moment, given the one that it has stored."""
+    return History(
+        [
+            each if each.ended < progress.events else _in_flight(each)
+            for each in operations[: progress.operations]
+        ]
+    )
+
+
+def _in_flight(operation: Operation) -> Operation:
+    unanswered = replace(operation, completed=None, ended=-1, outcome=Outcome.UNKNOWN, node=None)
+    return replace(unanswered, value=None, error=None, error_class=None)

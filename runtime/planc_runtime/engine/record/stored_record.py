@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Sequence
-from dataclasses import fields, is_dataclass, replace
+from collections.abc import Iterator
+from dataclasses import fields, is_dataclass
 from decimal import Decimal
 from enum import Enum
 from functools import cache
@@ -17,9 +17,8 @@ from pydantic import BaseModel, TypeAdapter
 
 from planc_runtime.engine.record import facts
 from planc_runtime.engine.record.entries import Entry
-from planc_runtime.engine.record.facts import Fact, Progress
+from planc_runtime.engine.record.facts import Fact
 from planc_runtime.engine.record.run_record import RunRecord
-from planc_runtime.history import History, Outcome
 from planc_runtime.history.jsonl import SURROGATE_ERRORS, encode, of_row, plain_value
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Verdict
@@ -54,21 +53,6 @@ def read_entries(folder: Path) -> Iterator[Entry]:
                 yield _adapter(kinds[row["type"]]).validate_python(row)
             except (KeyError, TypeError, ValueError):
                 raise ValueError(f"line {number} of {RECORD} is no entry of a record") from None
-
-
-def history_at(operations: Sequence[Operation], progress: Progress) -> History:
-    """Return the history that a run had at some moment, given the one that it has stored."""
-    return History(
-        [
-            each if each.ended < progress.events else _in_flight(each)
-            for each in operations[: progress.operations]
-        ]
-    )
-
-
-def _in_flight(operation: Operation) -> Operation:
-    unanswered = replace(operation, completed=None, ended=-1, outcome=Outcome.UNKNOWN, node=None)
-    return replace(unanswered, value=None, error=None, error_class=None)
 
 
 def _name_of(kind: type) -> str:

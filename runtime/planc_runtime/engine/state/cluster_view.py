@@ -24,17 +24,20 @@ class ClusterView:
         observations: Observations,
         values: Iterator[int],
         failed: Callable[[], bool],
+        require_declared_load: Callable[[], None],
         readers: Mapping[str, Reader] | None = None,
     ) -> None:
         self._topology = topology
         self._observations = observations
         self._values = values
         self._failed = failed
+        self.require_declared_load = require_declared_load
         self._readers = dict(readers or {})
 
     def with_readers(self, readers: Mapping[str, Reader]) -> ClusterView:
         merged = {**self._readers, **readers}
-        return ClusterView(self._topology, self._observations, self._values, self._failed, merged)
+        callbacks = self._failed, self.require_declared_load
+        return ClusterView(self._topology, self._observations, self._values, *callbacks, merged)
 
     async def read(self, what: str, arguments: tuple[Any, ...]) -> Any:
         if what not in self._readers:

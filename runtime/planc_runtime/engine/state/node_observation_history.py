@@ -109,6 +109,9 @@ class Observations:
         self._records: dict[ClusterNode, _Record] = {}
         self._seen_roles: set[tuple[str, str]] = set()
         self._holders: dict[tuple[str, str, str], RoleHolders] = {}
+        self._leading: set[ClusterNode] = set()
+        self.leaders: dict[str, list[ClusterNode]] = {}
+        """For each cluster, the nodes that have become its leader, none twice in a row."""
         self.polled = Notifier()
         """Notifies after every poll of a node."""
         self.on_change: list[Callable[[bool], None]] = []
@@ -127,7 +130,21 @@ class Observations:
         record.answered, record.unclear = node.starts, unclear
         if (role := node.role) is not None:
             self._seen_roles.add((node.cluster, role))
+        self._note_leader(node, role == "leader")
         self.note(node)
+
+    def _note_leader(self, node: ClusterNode, is_leader: bool) -> None:
+        """A deposed leader that still claims the role does not take over again at each poll."""
+        if not is_leader:
+            self._leading.discard(node)
+        elif node not in self._leading or not self._has_rival(node):
+            self._leading.add(node)
+            if (leaders := self.leaders.setdefault(node.cluster, []))[-1:] != [node]:
+                leaders.append(node)
+
+    def _has_rival(self, node: ClusterNode) -> bool:
+        others = (each for each in self._leading if each is not node)
+        return any(each.cluster == node.cluster and each.running for each in others)
 
     def note(self, node: ClusterNode) -> None:
         """Record a node's current visibility."""

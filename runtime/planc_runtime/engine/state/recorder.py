@@ -21,10 +21,11 @@ from planc_runtime.engine.record.entries import Doubted, SeenAgain, Spared, Stat
 from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.engine.state.notifier import Notifier
-from planc_runtime.engine.state.run_notes import RunNotes
+from planc_runtime.engine.state.run_notes import UNMEASURED, RunNotes
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.location import MarkedLocation, SourceLocation
+from planc_runtime.plan.scope import Undecided
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import (
     NO_UNEXPECTED_EXIT,
@@ -36,6 +37,7 @@ from planc_runtime.results.summary import (
 from planc_runtime.session_request import ANY_CHECK
 from planc_vocabulary.excuses import Excused
 from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.scenario_runs import Run
 
 _MARK = re.compile(r'''\s+xfail\s*"(?:[^"\\]|\\.)*"''')
 """The mark in a quoted line. Trends and reports know a check by its text, with or without it."""
@@ -105,6 +107,20 @@ class Recorder:
             yield
         finally:
             self.part = outer
+
+    def leave_unmeasured(self) -> None:
+        """Note that a stress run leaves a check to the run with the declared load."""
+        self.notes.is_partial = True
+        self.doubt_part(UNMEASURED)
+
+    def require_declared_load(self) -> None:
+        """See `SystemView`."""
+        if self.summary.run is Run.STRESS:
+            self.leave_unmeasured()
+            self.notes.needs_declared_load = True
+            raise Undecided(
+                "this line is about the declared load, which a stress run does not send"
+            )
 
     def doubt_part(self, text: str) -> None:
         """Keep the current part from passing, because one of its checks has no result."""

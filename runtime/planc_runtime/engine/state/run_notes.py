@@ -67,6 +67,8 @@ class RunNotes:
     never_worked: tuple[str, str] | None = None
     """The workload whose operation has ended the run by never working, and a line about that."""
     ending_error: EndingError | None = None
+    needs_declared_load: bool = False
+    """True if a step of a stress run has needed the value of a measure, and so could not go on."""
     is_partial: bool = False
     """True if a stress run has left something to the declared run."""
     results_before: dict[str, int] = field(default_factory=dict)

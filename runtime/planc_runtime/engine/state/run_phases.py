@@ -53,6 +53,7 @@ class RunPhases:
     """True while a `run` or an `over` is executing, whose timeline must not be held up."""
     load_since: float | None = None
     """The start of the load that is running now."""
+    open_block: BlockRecord | None = None
     since: float = -math.inf
     """The start of the measured part of the run: that of the current `find largest` trial."""
     part_since: float = -math.inf
@@ -66,6 +67,12 @@ class RunPhases:
     """Each outage by the line of evidence that reports it."""
     unprobed: set[str] = field(default_factory=set)
     """The workloads of a stress run to which no side probe can be added."""
+
+    @property
+    def origin(self) -> float:
+        """The start of the latest `run` or `over`, from which the times of a window count."""
+        latest = self.open_block or next(reversed(self.blocks), None)
+        return self.ready_at if latest is None else latest.start
 
     @property
     def last_change(self) -> float:

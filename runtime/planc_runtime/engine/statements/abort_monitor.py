@@ -17,19 +17,17 @@ from planc_runtime.errors import Aborted, Inconclusive, PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults, uninterruptible
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.call_conditions import CallCondition
-from planc_runtime.plan.expectations import Measure
+from planc_runtime.plan.expectations import Measure, has_measure
 from planc_runtime.plan.expr import Binary, describe, value_of
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scope import Missing
 
 if TYPE_CHECKING:
-    from planc_runtime.engine.watches.recent_measures import RecentMeasures
+    from planc_runtime.engine.watches.measure_values import MeasureValues
 
 
 INTERVAL = 1.0
 """Seconds between two evaluations of a call or a measure."""
-WINDOW = 5.0
-"""The seconds of load over which a measure is computed."""
 
 
 @dataclass(eq=False, slots=True)
@@ -42,7 +40,11 @@ class _Watch:
 
     @property
     def is_measure(self) -> bool:
-        return isinstance(self.condition, Binary) and isinstance(self.condition.left, Measure)
+        """Whether it is a plain limit. That aborts on the recorded value of any node."""
+        match self.condition:
+            case Binary(symbol="<" | "<=" | ">" | ">=", left=Measure(window=None), right=limit):
+                return not has_measure(limit)
+        return False
 
 
 @dataclass(slots=True)
@@ -52,7 +54,7 @@ class AbortMonitor:
     oplog: OperationLog
     faults: ActiveFaults
     conditions: Conditions
-    measures: Callable[[], RecentMeasures]
+    measures: Callable[[], MeasureValues]
     _watches: dict[_Watch, asyncio.Task[None]] = field(default_factory=dict)
     _body: asyncio.Task[Any] | None = None
     _error: BaseException | None = None
@@ -134,8 +136,11 @@ class AbortMonitor:
             )
         try:
             from planc_runtime.checkers.measures.interval_comparison import Bounds, decide
+            from planc_runtime.engine.watches.recent_measures import WINDOW
 
-            found = self.measures().measure_recent(condition.left, WINDOW)
+            found = self.measures().recent.measure_recent(
+                condition.left, WINDOW, self.context.scope()
+            )
             limit = Bounds.exactly(float(value_of(condition.right, self.context.scope())))
         except Missing as missing:
             return Sample(None, [missing.message])

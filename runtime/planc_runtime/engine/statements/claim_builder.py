@@ -14,29 +14,21 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.engine.clients.sent_operations import is_api
 from planc_runtime.engine.judge.combinators import worst
 from planc_runtime.engine.monitor.condition_sampler import Sample
-from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
 from planc_runtime.engine.record.claims import (
     Claim,
     Compound,
     Durability,
-    Limit,
-    Measured,
-    MetricSamples,
-    NoRegression,
     Property,
-    Quantity,
     Seen,
-    Tolerated,
     WorkloadName,
 )
 from planc_runtime.engine.state.clerk import client_facts
-from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.eval_context import STEP_NAMES, EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
-from planc_runtime.engine.statements.expectation_kinds import MIRRORED
 from planc_runtime.engine.temporal_condition_evaluator import (
     Conditions,
     evidence,
@@ -48,12 +40,12 @@ from planc_runtime.engine.temporal_condition_evaluator import (
 from planc_runtime.engine.watches.log_checks import LogChecks
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
-from planc_runtime.plan.ambiguous_names import stable_text
 from planc_runtime.plan.call_results import per_node
 from planc_runtime.plan.compound_expr import Both, Either, Negate
 from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expectations import (
+    LINE_WINDOW,
     AcknowledgedWrites,
     HistoryIs,
     IllegalRefused,
@@ -63,16 +55,18 @@ from planc_runtime.plan.expectations import (
     NotSlower,
     Reached,
     RunExpectation,
+    has_measure,
+    placed,
 )
-from planc_runtime.plan.expr import Binary, Expr, describe, value_of
+from planc_runtime.plan.expr import Binary, NamedValue, describe, subexpressions
 from planc_runtime.plan.library_loader import declared
 from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.variables import Variable
 from planc_vocabulary.implied_checks import OF_LOCKS
-from planc_vocabulary.measures import MEASURES_BY_LABEL
 
 if TYPE_CHECKING:
     from planc_runtime.engine.watches.cross_service_checks import CrossServiceChecks
-    from planc_runtime.engine.watches.recent_measures import RecentMeasures
+    from planc_runtime.engine.watches.measure_values import MeasureValues
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,31 +79,45 @@ class ClaimBuilder:
     conditions: Conditions
     explorer: StateMachineExplorer
     log_checks: LogChecks
-    measures: Callable[[], RecentMeasures]
-    gauges: ResourceGauges
+    measures: Callable[[], MeasureValues]
     cross_service_checks: Callable[[], CrossServiceChecks]
 
     async def claim_of(self, expectation: Any, window: Window | None) -> Claim:
         """Return the claim of an expectation, optionally restricted to a window of the run."""
+        try:
+            window = placed(window, self.context.scope(), self.phases.origin)
+            return await self._claim(expectation, window)
+        except Missing as missing:
+            if not has_measure(expectation):
+                raise
+            return Seen(Verdict(Result.INCONCLUSIVE, missing.message, describe(expectation)))
+
+    async def _claim(self, expectation: Any, window: Window | None) -> Claim:
         match expectation:
             case HistoryIs():
                 return self._property(expectation, window)
             case AcknowledgedWrites(lost=lost):
                 return Durability(self._number(), expectation.describe(), not lost, self._asks_api)
-            case Near() | NotSlower() | Binary() if needs_checker(expectation):
-                try:
-                    return await self._of_measure(expectation, window)
-                except Missing as missing:
-                    return Seen(
-                        Verdict(Result.INCONCLUSIVE, missing.message, describe(expectation))
-                    )
-            case Negate(inner=inner) if needs_checker(inner):
+            case Near() | NotSlower() | Binary() if has_measure(expectation):
+                from planc_runtime.engine.statements.limit_builder import LimitBuilder
+
+                limits = LimitBuilder(self.context, self.measures())
+                if claim := await limits.claim_of(expectation, window):
+                    return claim
+            # That some node breaks a limit does not mean that each node meets its opposite.
+            case Negate(inner=inner) if needs_checker(inner) and not _may_be_per_node(inner):
                 return Compound("not", (await self.claim_of(inner, window),))
             case Either() | Both() if needs_checker(expectation):
                 parts = [
                     await self.claim_of(e, window) for e in (expectation.left, expectation.right)
                 ]
                 return Compound("or" if isinstance(expectation, Either) else "and", tuple(parts))
+        if has_measure(expectation):
+            token = STEP_NAMES.set({**STEP_NAMES.get(), LINE_WINDOW: window})
+            try:
+                return Seen(await self._condition(expectation))
+            finally:
+                STEP_NAMES.reset(token)
         return Seen(await self._look(expectation, window))
 
     def _number(self) -> int:
@@ -133,65 +141,6 @@ class ClaimBuilder:
             window,
             tuple(client_facts(each) for each in clients if each.lease is not None),
         )
-
-    async def _of_measure(self, wanted: Near | NotSlower | Binary, window: Window | None) -> Claim:
-        """Raises Missing if an operand has no value."""
-        self.measures().mark_forgotten_keys(self.oplog.history.operations)
-        if isinstance(wanted, Binary):
-            return await self._limit(wanted, window)
-        assert isinstance(wanted.measure, Measure)
-        measure = await self._measured(wanted.measure, window)
-        if isinstance(wanted, NotSlower):
-            by = float(value_of(wanted.by, self.context.scope()))
-            return NoRegression(self._number(), stable_text(wanted.describe), measure, by)
-        target = await self._quantity(wanted.target, window)
-        share = float(value_of(wanted.share, self.context.scope()))
-        return Tolerated(wanted.describe(), measure, share, target)
-
-    async def _limit(self, wanted: Binary, window: Window | None) -> Claim:
-        if not isinstance(wanted.left, Measure) and isinstance(wanted.right, Measure):
-            wanted = Binary(MIRRORED.get(wanted.symbol, wanted.symbol), wanted.right, wanted.left)
-        if not isinstance(wanted.left, Measure) or wanted.symbol not in (*MIRRORED, "==", "!="):
-            reason = "cannot be checked: a measure must be one side of a comparison"
-            return Seen(Verdict(Result.INCONCLUSIVE, f"`{wanted.describe()}` {reason}"))
-        measure = await self._measured(wanted.left, window)
-        limit = await self._quantity(wanted.right, window)
-        return Limit(wanted.describe(), measure, wanted.symbol, limit)
-
-    async def _quantity(self, operand: Any, window: Window | None) -> Quantity:
-        if isinstance(operand, Measure):
-            return await self._measured(operand, window)
-        return float(value_of(operand, self.context.scope()))
-
-    async def _measured(self, wanted: Measure, window: Window | None) -> Measured:
-        """The measure's own window takes precedence."""
-        readings = metric = None
-        if wanted.metric is not None:
-            metric = await self._metric(wanted)
-        elif wanted.target is not None:
-            readings = self.gauges.readings(wanted.target, MEASURES_BY_LABEL[wanted.name].gauge)
-        return Measured(
-            wanted.name,
-            wanted.describe(),
-            wanted.stat,
-            None if wanted.of is None else str(value_of(wanted.of, self.context.scope())),
-            _name_of(wanted.on),
-            wanted.window or window,
-            self.phases.part_since,
-            readings,
-            metric,
-        )
-
-    async def _metric(self, wanted: Measure) -> MetricSamples:
-        scraper, nodes = self.measures().scraper, self.measures().nodes_of(wanted)
-        await scraper.scrape(nodes)
-        failures = {
-            node.display_name: tuple((e.moment, e.reason) for e in scraper.last_failures(node))
-            for node in nodes
-            if node.running
-        }
-        name = str(value_of(wanted.metric, self.context.scope()))
-        return MetricSamples(name, self.measures().scraped(wanted), failures)
 
     async def _look(self, expectation: Any, window: Window | None) -> Verdict:
         match expectation:
@@ -244,8 +193,14 @@ class ClaimBuilder:
 
 def needs_checker(thing: Any) -> bool:
     """Return whether an expression refers to the run as a whole."""
-    return isinstance(thing, RunExpectation) or (
-        isinstance(thing, Expr) and any(needs_checker(part) for part in thing.parts())
+    return has_measure(thing) or any(isinstance(e, RunExpectation) for e in subexpressions(thing))
+
+
+def _may_be_per_node(thing: Any) -> bool:
+    return any(
+        each.target is not None if isinstance(each, Measure) else has_measure(each)
+        for each in subexpressions(thing)
+        if isinstance(each, Measure | NamedValue | Variable)
     )
 
 

@@ -19,7 +19,6 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
-from planc_runtime.engine.statements.expectation_kinds import has_measure
 from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.engine.statements.value_taker import ValueTaker
 from planc_runtime.engine.temporal_condition_evaluator import Conditions, InvariantMonitor, evidence
@@ -28,6 +27,7 @@ from planc_runtime.plan.actions import At, Step
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.call_results import MultiNodeResult
 from planc_runtime.plan.compound_expr import Call
+from planc_runtime.plan.expectations import judges_load
 from planc_runtime.plan.expr import Expr, NamedValue, describe, prefetch, subexpressions
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.status_reads import status_reads
@@ -118,7 +118,7 @@ class ControlFlow:
         return first_look
 
     async def abort_when(self, condition: Any, location: SourceLocation | None) -> None:
-        if self.config.omits_measures and has_measure(condition):
+        if self.config.omits_measures and judges_load(condition):
             return
         self.recorder.emit_step(location, f"abort when {describe(condition)}")
         await self.aborts.watch(condition, location)

@@ -26,12 +26,14 @@ from planc_runtime.plan.expectations import (
     HistoryOf,
     IllegalRefused,
     Measure,
+    MeasureValue,
     Near,
     NoLogLine,
     NotSlower,
     Reached,
+    has_measure,
 )
-from planc_runtime.plan.expr import Binary, Expr, Var, subexpressions
+from planc_runtime.plan.expr import Binary, Expr, NamedValue, Var, subexpressions
 from planc_vocabulary.measures import ERROR_MEASURES, MEASURES
 
 SERVED = frozenset(row.label for row in MEASURES.values() if row.better == "higher")
@@ -50,7 +52,7 @@ def concern_of(expectation: Any) -> Concern:
             return Concern.SAFETY
         case Near(measure=measure):
             return concern_of(measure)
-        case Measure() | NotSlower():
+        case Measure() | NotSlower() | NamedValue(known=MeasureValue()):
             return Concern.SERVICE
         case Expr() if any(concern_of(p) is Concern.SERVICE for p in expectation.parts()):
             return Concern.SERVICE
@@ -116,12 +118,6 @@ def recovery_limit(expectation: Any) -> tuple[Measure, Any] | None:
     if isinstance(left, Measure) and left.name == "recovery" and symbol in ("<", "<="):
         return None if has_measure(right) else (left, right)
     return None
-
-
-def has_measure(thing: Any) -> bool:
-    return isinstance(thing, Measure | Near | NotSlower) or (
-        isinstance(thing, Expr) and any(map(has_measure, thing.parts()))
-    )
 
 
 def compares_data(expectation: Any, calls: Sequence[Operation]) -> bool:

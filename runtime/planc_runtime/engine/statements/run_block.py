@@ -297,6 +297,7 @@ class BlockRunner:
         reached = asyncio.get_running_loop().create_future()
         timeout_error: PlancError | None = None
         record = BlockRecord(self.context.now(), 0.0, [], driven=bool(workloads))
+        self.phases.open_block = record
         self.phases.load_since = record.start if workloads else None
         if workloads or suites:
             self.recorder.show_phase(Phase.LOAD)
@@ -383,7 +384,7 @@ class BlockRunner:
         finally:
             record.end = record.end or self.context.now()
             self.phases.load_since, self.phases.is_in_block = None, False
-            self.flow.timeline = None
+            self.flow.timeline = self.phases.open_block = None
             self.faults.listeners.remove(early_checks.note_fault)
             early_checks.record_early_ones(self.context.now())
             self.phases.blocks.append(record)

@@ -21,18 +21,17 @@ from planc_runtime.engine.judge.findings import Finding
 from planc_runtime.engine.loads.operation_proof import OperationProof
 from planc_runtime.engine.monitor.condition_sampler import Sample
 from planc_runtime.engine.nodes.template_rendering import number, render_template
-from planc_runtime.engine.record.claims import Claim, Limit, NoRegression, Seen, Tolerated, leaves
+from planc_runtime.engine.record.claims import Claim, Limit, NoRegression, Seen, leaves
 from planc_runtime.engine.record.facts import Judgement
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.engine.state.run_notes import UNMEASURED, RecoveryBound
+from planc_runtime.engine.state.run_notes import RecoveryBound
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.claim_builder import ClaimBuilder, needs_checker
 from planc_runtime.engine.statements.expectation_kinds import (
     compares_data,
     concern_of,
-    has_measure,
     has_property,
     in_window,
     is_invariant,
@@ -57,7 +56,13 @@ from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import UNSENT_HELP, CallCondition
 from planc_runtime.plan.call_results import AbsentResult, DataResult, MultiNodeResult, UnsentResult
 from planc_runtime.plan.cross_service import Agrees, Appears
-from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs, LevelsOff, NoLogLine
+from planc_runtime.plan.expectations import (
+    AcknowledgedWrites,
+    HistoryIs,
+    LevelsOff,
+    NoLogLine,
+    judges_load,
+)
 from planc_runtime.plan.expr import CallResult, Expr, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.requests import NOTHING
@@ -267,6 +272,8 @@ class StepRunner:
         )
 
     async def wait_until(self, condition: Any, within: Any) -> Sample:
+        if judges_load(condition):
+            self._context.view.require_declared_load()
         await self._context.prepare(within)
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         self._context.allow_time(seconds)
@@ -301,6 +308,8 @@ class StepRunner:
         *,
         in_block: bool = False,
     ) -> None:
+        if self._conditions.leaves_out(condition):
+            return
         await self._context.prepare(within)
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         self._context.allow_time(seconds)
@@ -330,6 +339,9 @@ class StepRunner:
             self._missed_deadlines.add(finding, condition, seconds)
 
     async def stays(self, location: SourceLocation | None, condition: Any, seconds: Any) -> None:
+        if self._conditions.leaves_out(condition):
+            await self.wait(seconds)
+            return
         await self.starting.wait_for(condition)
         await self._context.prepare(seconds)
         length = check_limit(limits.DURATION, number(seconds, self._context.scope()))
@@ -362,7 +374,7 @@ class StepRunner:
             self._leak_checks = self._leak_checks or self._new_leak_checks()
             # Waiting would shift the timeline of a block.
             await self._leak_checks.sample(location, expectation, may_wait=not in_block)
-        elif self._recorder.summary.run is Run.STRESS and has_measure(expectation):
+        elif self._recorder.summary.run is Run.STRESS and judges_load(expectation):
             await self._leave_to_declared_run(location, expectation, window)
         else:
             self._recorder.record_strength(location, strength_of(expectation))
@@ -385,8 +397,7 @@ class StepRunner:
     async def _leave_to_declared_run(
         self, location: SourceLocation | None, expectation: Any, window: Window | None
     ) -> None:
-        self._recorder.notes.is_partial = True
-        self._recorder.doubt_part(UNMEASURED)
+        self._recorder.leave_unmeasured()
         await self._check_race_errors(location, expectation, window)
         if self._recorder.may_defer:
             self._note_recovery_bound(location, expectation, window)
@@ -459,10 +470,11 @@ class StepRunner:
     def _note_limited(self, claim: Claim) -> None:
         """Remember the errors that a limit counts, on which the checks of flows may rely."""
         for each in leaves(claim):
-            if isinstance(each, Limit | Tolerated | NoRegression):
+            if isinstance(each, Limit | NoRegression):
                 from planc_runtime.engine.judge.measures import counted_errors
 
-                self._phases.limited |= counted_errors(each.measure, self.claims.clerk.current())
+                for measure in each.measures if isinstance(each, Limit) else [each.measure]:
+                    self._phases.limited |= counted_errors(measure, self.claims.clerk.current())
 
     def _is_threshold(self, expectation: Any, earlier: Mapping[str, int]) -> bool:
         """`earlier` has the number of calls to each cluster before the expectation."""

@@ -29,7 +29,7 @@ from planc_runtime.plan.expr import (
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.node_targets import AnyOf, InRole, NodeGroup, OneNode
 from planc_runtime.plan.nodeset import NodeSet, NodeView
-from planc_runtime.plan.scope import Missing, Scope, WrongItems, WrongType
+from planc_runtime.plan.scope import Missing, Scope, Undecided, WrongItems, WrongType
 from planc_runtime.plan.variables import Argument, Variable
 from planc_runtime.plan.written_cells import with_texts
 
@@ -147,7 +147,7 @@ def _named(name: str, value: Any, scope: Scope) -> NamedValue:
     try:
         found = with_texts(value_of(value, scope), cell_texts_of(value, scope))
         return NamedValue(found, name, quotes=quotes)
-    except (WrongItems, WrongType):
+    except (WrongItems, WrongType, Undecided):
         raise
     except Missing as missing:
         raise RequestFailed(f"{describe(value)} has no value: {missing}", *quotes) from None

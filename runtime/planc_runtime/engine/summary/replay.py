@@ -8,7 +8,8 @@ from pathlib import Path
 from planc_runtime.engine.judge.docket import Docket
 from planc_runtime.engine.record.entries import Closed, Comparable, Entry, Examined
 from planc_runtime.engine.record.facts import NodeFacts
-from planc_runtime.engine.record.stored_record import history_at, read_entries
+from planc_runtime.engine.record.run_record import history_at
+from planc_runtime.engine.record.stored_record import read_entries
 from planc_runtime.engine.state.run_notes import Accounts, RunNotes
 from planc_runtime.engine.summary.builder import summarize
 from planc_runtime.engine.summary.finished_run import FinishedRun

@@ -22,7 +22,7 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
 from planc_runtime.plan.comparisons import with_type
 from planc_runtime.plan.compound_expr import Call
-from planc_runtime.plan.expectations import NoLogLine, Reached
+from planc_runtime.plan.expectations import NoLogLine, Reached, placed
 from planc_runtime.plan.expr import subexpressions, value_of
 from planc_runtime.plan.node_targets import nodes_in
 from planc_runtime.plan.scope import Missing
@@ -94,8 +94,8 @@ class LogChecks:
     ) -> Verdict:
         try:
             timeline = self.phases.whole_run()
-            spans = _spans(wanted.window or window, timeline)
-            excepted = [timeline.intervals(each) for each in wanted.excepted]
+            spans = _spans(self._placed(wanted.window or window), timeline)
+            excepted = [timeline.intervals(self._placed(each) or each) for each in wanted.excepted]
         except (Missing, KeyError) as missing:
             return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe())
         return no_line_matches(
@@ -107,13 +107,16 @@ class LogChecks:
             wanted=wanted.describe(),
         )
 
+    def _placed(self, window: Window | None) -> Window | None:
+        return placed(window, self.context.scope(), self.phases.origin)
+
     def reached(self, wanted: Reached, window: Window | None) -> Verdict:
         """Check that one of the selected nodes has logged a state."""
         try:
             name = str(value_of(wanted.name, self.context.scope()))
             nodes = self._nodes(wanted.target)
             timeline = self.phases.whole_run()
-            spans = _spans(wanted.window or window, timeline)
+            spans = _spans(self._placed(wanted.window or window), timeline)
         except (Missing, KeyError) as missing:
             return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe())
         from planc_runtime.checkers.reached_log_markers import was_reached

@@ -13,7 +13,7 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.builtin_functions import CountBy
 from planc_runtime.plan.entities import Cluster, Mock
-from planc_runtime.plan.expectations import HistoryOf
+from planc_runtime.plan.expectations import HistoryOf, RequestsOf
 from planc_runtime.plan.expr import NamedValue, describe, evaluate, subexpressions
 from planc_runtime.plan.node_targets import InRole, NamedNode, OneNode
 from planc_runtime.plan.nodeset import NodeSet
@@ -46,7 +46,7 @@ async def condition_in_window(
         advice = "check it inside the block, as in `at 3s expect ...` or `at 3s stays for 2s ...`"
         reason = f"the nodes can only be checked now, which is not {window}; {advice}"
         return Verdict(Result.INCONCLUSIVE, reason, wanted)
-    if not any(isinstance(part, HistoryOf) for part in subexpressions(condition)):
+    if not any(isinstance(part, HistoryOf | RequestsOf) for part in subexpressions(condition)):
         verdict = await check_now()
         return verdict if is_open else unless_silent(verdict, oplog.history, window, timeline)
     try:

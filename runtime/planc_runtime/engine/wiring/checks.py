@@ -25,14 +25,14 @@ if TYPE_CHECKING:
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
     from planc_runtime.engine.watches.cross_service_checks import CrossServiceChecks
     from planc_runtime.engine.watches.leak_checks import LeakChecks
-    from planc_runtime.engine.watches.recent_measures import RecentMeasures
+    from planc_runtime.engine.watches.measure_values import MeasureValues
 
 
 @dataclass(frozen=True, slots=True)
 class Checks:
     conditions: Conditions
     explorer: StateMachineExplorer
-    measures: Callable[[], RecentMeasures]
+    measures: Callable[[], MeasureValues]
     builder: ClaimBuilder
     claims: OpenClaims
     cross_service: Callable[[], CrossServiceChecks]
@@ -59,7 +59,7 @@ def build_checks(
         backs_off=run.config.is_aimed,
     )
     explorer = StateMachineExplorer(topology, context, observer, requests.executor, conditions)
-    measures = partial(_recent_measures, run, monitoring)
+    measures = monitoring.measures
     cross_service = cache(partial(_cross_service_checks, run, evidence, dead_nodes))
     builder = ClaimBuilder(
         recorder,
@@ -71,7 +71,6 @@ def build_checks(
         explorer,
         LogChecks(config, topology, context, phases, monitoring.log_timestamps),
         measures,
-        monitoring.gauges,
         cross_service,
     )
     gatherer = Gatherer(
@@ -109,13 +108,6 @@ def _cross_service_checks(
         dead_nodes(),
         is_hurried=run.config.strategy.is_hurried,
     )
-
-
-def _recent_measures(run: RunState, monitoring: Monitoring) -> RecentMeasures:
-    # Imported late, because many scenarios have no measure.
-    from planc_runtime.engine.watches.recent_measures import RecentMeasures
-
-    return RecentMeasures(run.topology, run.context, run.oplog, run.phases, monitoring.scraper)
 
 
 def _dead_nodes(run: RunState, requests: Requests) -> DeadNodes:

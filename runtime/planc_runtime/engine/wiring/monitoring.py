@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from functools import cache, partial
+from typing import TYPE_CHECKING
 
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.loads.aim import Aim
@@ -22,6 +24,10 @@ from planc_runtime.engine.startup.image_preparation import progress_reporter
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.wiring.state import RunState
+from planc_vocabulary.scenario_facts import Feature
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.watches.measure_values import MeasureValues
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,6 +45,7 @@ class Monitoring:
     monitors: Monitors
     context: EvalContext
     """The run's context, extended with the values that are read from the nodes."""
+    measures: Callable[[], MeasureValues]
 
 
 def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Monitoring:
@@ -73,10 +80,19 @@ def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Mon
     scraper = MetricsScraper(config, context, user_code, commands, recorder.window_boundary)
     monitors = Monitors(config, world, run.overload, log_timestamps, observer, gauges, scraper)
     readers = ValueReaders(
-        topology, user_code, readiness, scraper, run.faults, run.oplog, run.extender
+        topology,
+        user_code,
+        readiness,
+        scraper,
+        run.faults,
+        run.oplog,
+        run.extender,
+        run.observations,
     ).by_name()
     aim = Aim(recorder.summary)
-    readers |= aim.functions()
+    measures = cache(partial(_measure_values, run, scraper, gauges))
+    readers |= aim.functions() | {"measure": lambda *given: measures().read(*given)}
+    run.oplog.is_watched |= Feature.WATCHED_MEASURE in config.declaration.facts.features
     return Monitoring(
         aim,
         user_code,
@@ -90,7 +106,19 @@ def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Mon
         scraper,
         monitors,
         replace(context.with_readers(readers), poll=observer.refresh),
+        measures,
     )
+
+
+def _measure_values(
+    run: RunState, scraper: MetricsScraper, gauges: ResourceGauges
+) -> MeasureValues:
+    # Imported late, because many scenarios have no measure.
+    from planc_runtime.engine.watches.measure_values import MeasureValues
+    from planc_runtime.engine.watches.recent_measures import RecentMeasures
+
+    recent = RecentMeasures(run.topology, run.context, run.oplog, run.phases, scraper)
+    return MeasureValues(recent, gauges, run.clerk)
 
 
 def _status_calls(factory: ClientFactory) -> CallSender:

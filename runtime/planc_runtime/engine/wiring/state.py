@@ -66,7 +66,11 @@ def build_state(
     phases = RunPhases(world.now, faults)
     observations = Observations(world.now)
     view = ClusterView(
-        topology, observations, oplog.values, lambda: recorder.has_failed_since_fault
+        topology,
+        observations,
+        oplog.values,
+        lambda: recorder.has_failed_since_fault,
+        recorder.require_declared_load,
     )
     time_limit, overload = TimeLimit(), OverloadMonitor(world.now)
     context = EvalContext(

@@ -30,7 +30,10 @@ from planc_runtime.plan.expectations import (
     Measure,
     Near,
     NotSlower,
+    Period,
     RunExpectation,
+    has_measure,
+    placed,
 )
 from planc_runtime.plan.expr import Binary, subexpressions, value_of
 from planc_runtime.plan.scope import Missing
@@ -63,6 +66,7 @@ class Derivation:
         self._measured = measured
 
     def of(self, expectation: Any, window: Window | None) -> Requirements:
+        window = self._placed(window)
         if isinstance(expectation, FlowCheck):
             return flow_requirements(expectation)
         if isinstance(expectation, InvariantCheck):
@@ -220,9 +224,18 @@ class Derivation:
     def _subject(self, measure: Measure, window: Window | None) -> CheckedPart:
         loads = [measure.on] if measure.on is not None else self._run.workloads
         operation = "" if measure.of is None else str(value_of(measure.of, self._run.scope()))
-        return CheckedPart(frozenset(w.name for w in loads), operation, measure.window or window)
+        return CheckedPart(
+            frozenset(w.name for w in loads), operation, self._placed(measure.window or window)
+        )
+
+    def _placed(self, window: Window | None) -> Window | None:
+        if not isinstance(window, Period):
+            return window
+        return placed(window, self._run.scope(), self._run.timeline().start)
 
     def _number(self, value: Any) -> float | None:
+        if has_measure(value):
+            return None
         try:
             return float(value_of(value, self._run.scope()))
         except (Missing, TypeError, ValueError):

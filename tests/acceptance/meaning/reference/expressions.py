@@ -36,6 +36,8 @@ FUNCTIONS = {
     "unique_number": itertools.count(1).__next__,
 }
 RESPONSE_FIELDS = {"code", "json", "latency", "status", "text", "value"}
+MEASURES = "the measures"
+"""The hidden name of the function that takes the value of a measure."""
 ITEM = "the present item"
 """The hidden name of a list's expression and of the item for which it stands."""
 
@@ -96,6 +98,10 @@ def evaluate(expression, names):
             return {name: value(item) for name, item in fields}
         case n.Range(low=low, high=high):
             return Range(value(low), value(high))
+        case n.Measure():
+            return names[MEASURES].value(expression)
+        case n.Name(id=name) if name not in names and name in ("availability", "throughput"):
+            return value(n.Measure(expression.span, name))
         case n.Name(id=name):
             return names[name].value
         case n.Attribute(value=n.Name(id=owner), name=name) if names[owner].response:

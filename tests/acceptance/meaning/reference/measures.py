@@ -7,6 +7,9 @@ import math
 from dataclasses import dataclass
 from fractions import Fraction
 
+from planc.syntax import nodes as n
+
+from .expressions import UNITS
 from .ideal_system import Unspecified
 from .truth import ORDERINGS
 
@@ -67,7 +70,7 @@ class Measures:
         """The requests that a limit on errors has covered."""
 
     def take(self, measure, window, part):
-        workload = measure.workload and measure.workload.id
+        workload = _workload_of(measure)
         judgement = Judgement(measure.target is not None, workload, len(self.loads.runs))
         earlier = {each.runs_before for each in self.judgements if each.counts_for(judgement)}
         ends = [0, *sorted(earlier), judgement.runs_before]
@@ -95,14 +98,14 @@ class Measures:
             for run in runs
             for request in run.requests
             if (request.operation == measure.of if measure.of else not request.is_step)
-            and (not measure.workload or request.workload == measure.workload.id)
+            and _workload_of(measure) in (None, request.workload)
             and (not window or self._is_in(window, request, run, runs))
         ]
 
     def _is_in(self, window, request, run, runs):
         faults = self.loads.faults
         if window.kind == "between":
-            first, last = (self.loads.marks[e.parts[0]] for e in (window.start, window.end))
+            first, last = self._ends(window)
             if request.sent < last <= request.ended:
                 raise Unspecified  # A share leaves out a request that is served across the edge.
             return first <= request.sent < last
@@ -120,6 +123,22 @@ class Measures:
         if faults != [each for run in runs for each in run.faults]:
             raise Unspecified  # The first fault is that of the scenario, or that of these runs.
         return request.ended < faults[0].start
+
+    def _ends(self, window):
+        origin = self.loads.runs[-1].start
+
+        def time_of(moment, default):
+            match moment:
+                case None:
+                    return default
+                case n.Quantity():
+                    return origin + moment.value * UNITS[moment.unit]
+                case n.Text():
+                    return self.loads.marks[moment.parts[0]]
+            return self.loads.faults[0].start if moment == "faults" else self.loads.faults[-1].end
+
+        earliest = origin if isinstance(window.end, n.Quantity) else -math.inf
+        return time_of(window.start, earliest), time_of(window.end, math.inf)
 
     def _value(self, measure, window, runs):
         requests = self._selected(measure, window, runs)
@@ -203,6 +222,12 @@ class Measures:
             raise Unspecified  # The new process may seem to have restored the counter.
         errors = sum(each in run.requests for run in runs for each in counted)
         return Measured(errors, errors)
+
+
+def _workload_of(measure):
+    """The ideal system has one node, so naming it selects every request."""
+    names = [each.id for each in measure.on if each.id not in ("site", "web")]
+    return names[0] if names else None
 
 
 def _overlaps(request, start, end):

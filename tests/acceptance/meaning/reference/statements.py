@@ -13,6 +13,7 @@ from planc.syntax.traversal import fields, with_fields
 
 from .expressions import (
     FUNCTIONS,
+    MEASURES,
     FileName,
     Variable,
     bound,
@@ -74,7 +75,7 @@ class Interpreter:
         """`libraries` has the declarations of the files that a plan may use."""
         system = clusters(defects, lambda: self.now)
         nodes = {node.name: node for node in itertools.chain(*system.values())}
-        self.file_names = variables(system | nodes)
+        self.file_names = variables(system | nodes | {MEASURES: self.value_of_measure})
         self.file_names |= variables({f"{name}()": each for name, each in functions.items()})
         self.file, self.steps = file, {}
         self.now, self.timeline, self.invariants = 0, None, []
@@ -372,6 +373,13 @@ class Interpreter:
         measured = self.measures.take(expectation.measure, expectation.window, self.part)
         limit = evaluate(expectation.value, names)
         return measured.result(expectation.measure.name, expectation.form, limit)
+
+    def value_of_measure(self, measure):
+        """A measure in an expression. Only an exact one has a value that the manual specifies."""
+        measured = self.measures.take(measure, measure.window, self.part)
+        if measured.low != measured.high or measured.is_lower_bound or measured.lacks_service:
+            raise Unspecified
+        return measured.low
 
     def final_checks(self, scenario):
         for step, result, run in self.flows.results(self.measures.limited):

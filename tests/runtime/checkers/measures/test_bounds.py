@@ -12,7 +12,8 @@ from typing import Any
 import pytest
 
 from planc_runtime.checkers.measures import Measurement, measure
-from planc_runtime.checkers.measures.interval_comparison import Bounds, decide, decide_within
+from planc_runtime.checkers.measures.arithmetic import computed
+from planc_runtime.checkers.measures.interval_comparison import Bounds, decide, decide_in
 from planc_runtime.history import (
     FaultWindow,
     History,
@@ -95,11 +96,29 @@ def test_a_comparison_holds_for_all_values_for_none_or_is_inconclusive(symbol: s
         assert decide(left, symbol, right) is by_enumeration(left, right, SYMBOLS[symbol])
 
 
-@pytest.mark.parametrize("share", [0.0, 0.5])
-def test_a_tolerance_holds_for_all_values_for_none_or_is_inconclusive(share: float) -> None:
+def test_a_range_holds_for_all_values_for_none_or_is_inconclusive() -> None:
     for left, right in product(INTERVALS, repeat=2):
-        expected = by_enumeration(left, right, lambda a, b: abs(a - b) <= share * abs(b))
-        assert decide_within(left, share, right) is expected, (left, right)
+        low, high = map(Bounds.exactly, right)
+        expected = by_enumeration(left, right, lambda a, _, ends=right: ends.low <= a <= ends.high)
+        assert decide_in(left, low, high) is expected, (left, right)
+
+
+@pytest.mark.parametrize(
+    ("symbol", "operate"),
+    [("+", operator.add), ("-", operator.sub), ("*", operator.mul), ("/", operator.truediv)],
+)
+def test_arithmetic_keeps_every_possible_value(symbol: str, operate: Any) -> None:
+    for pair in product(INTERVALS, repeat=2):
+        values = [[p for p in POINTS if low <= p <= high and abs(p) < inf] for low, high in pair]
+        operands = [Measurement(v[0], "", 1, within=e) for v, e in zip(values, pair, strict=True)]
+
+        found = computed(symbol, operands)
+
+        if symbol == "/" and 0 in values[1]:
+            assert found.value is None
+            continue
+        low, high = found.interval
+        assert all(low - 1e-9 <= operate(*e) <= high + 1e-9 for e in product(*values)), pair
 
 
 # --- measures against every completion of the unknowns ------------------------------------------

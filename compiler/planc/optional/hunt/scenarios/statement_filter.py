@@ -158,7 +158,8 @@ def marks_of(root: object) -> set[n.Expr]:
     """Return the marks that the windows in some statements need from outside."""
     windows = (each for each in walk(root) if isinstance(each, n.Window))
     own = {each.name for each in walk(root) if isinstance(each, n.Mark)}
-    return {mark for each in windows for mark in (each.start, each.end) if mark} - own
+    moments = (moment for each in windows for moment in (each.start, each.end))
+    return {e for e in moments if e and not isinstance(e, str | n.Quantity)} - own
 
 
 def is_declared(node: n.Node) -> bool:

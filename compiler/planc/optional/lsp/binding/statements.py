@@ -10,6 +10,7 @@ from typing import Any
 from planc.optional.lsp.binding.scopes import ScopeRecorder
 from planc.optional.lsp.name_index import Declared, Free, Member, Owner, Undeclared
 from planc.syntax import nodes as n
+from planc.syntax.traversal import with_fields
 from planc.syntax.variables import definitions
 
 _IDS = {"covers": "cover", "catches": "plant", "tags": "tag", "only on": "backend",
@@ -169,15 +170,16 @@ class StatementBinder(ScopeRecorder):
 
     def measure(self, node: n.Measure) -> None:
         owners = self.workloads
-        if node.workload is not None:
-            found = self.declared(node.workload, "workload")
-            owners = (found,) if found else ()
+        first = next(iter(node.on), None)
+        is_workload = isinstance(first, n.Name) and not self.find(first.id)
+        if first and is_workload and (found := self.declared(first, "workload")):
+            owners, node = (found,), with_fields(node, on=node.on[1:])
         if node.of is not None:
             at = self.search(node.of, r"\bof\s+({})\b", node.span.start, node.span.end)
             if at is not None:
                 target = Member(owners, "operation", node.of)
                 self.add(at, at + len(node.of), node.of, target)
-        self.visit_children(node, "workload")
+        self.visit_children(node)
 
     def history(self, node: n.ExpectHistory) -> None:
         if node.workload is not None:

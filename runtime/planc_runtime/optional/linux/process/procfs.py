@@ -74,14 +74,25 @@ def is_stopped(pid: int) -> bool:
     return all(entry is None or entry.state in STOPPED | GONE for entry in states)
 
 
-def usage(pids: Sequence[int]) -> dict[str, int]:
+def usage(pids: Sequence[int]) -> dict[str, float]:
     """Measure the processes of one node together; see `HasProbes`."""
     return {
         "memory": sum(map(resident_bytes, pids)),
         "files": sum(map(open_files, pids)),
+        "cpu": sum(map(cpu_seconds, pids)),
         "processes": len(pids),
         "threads": sum(map(thread_count, pids)),
     }
+
+
+def cpu_seconds(pid: int) -> float:
+    """Return the CPU time of a process, with that of the children that it has waited for."""
+    try:
+        with open(f"/proc/{pid}/stat", "rb") as file:
+            fields = file.read().rpartition(b")")[2].split()
+    except OSError:
+        return 0.0
+    return sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
 
 
 def resident_bytes(pid: int) -> int:

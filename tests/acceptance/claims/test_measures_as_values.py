@@ -1,0 +1,121 @@
+"""A measure gets the same treatment however it is written: stress run, excuses and recheck."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from tests.acceptance.ground_truth.runner import run_plan
+
+pytestmark = pytest.mark.process
+
+APP = """
+import asyncio, json
+
+async def main(node):
+    seen = 0
+
+    async def serve(reader, writer):
+        nonlocal seen
+        try:
+            while head := await reader.readuntil(b"\\r\\n\\r\\n"):
+                path = head.split()[1].decode()
+                seen += path == "/conflict" and node.name == "n2"
+                leads = node.name == "n1"
+                body = {
+                    "/metrics": f'hits_total{{code="200",kind="2xx"}} 5\\n'
+                    f'hits_total{{code="503",kind="5xx"}} {seen}\\n',
+                    "/status": json.dumps({"leads": leads}),
+                }.get(path, "{}").encode()
+                status = b"409" if path == "/conflict" else b"200"
+                writer.write(b"HTTP/1.1 %b -\\r\\nContent-Length: %d\\r\\n" % (status, len(body)))
+                writer.write(b"\\r\\n" + body)
+                await writer.drain()
+        except (asyncio.IncompleteReadError, ConnectionError):
+            writer.close()
+
+    await (await asyncio.start_server(serve, node.ip, node.ports["http"])).serve_forever()
+"""
+PLAN = """plan "Measures"
+service app {
+  python "app:main"
+  ports  http 8000
+  status GET "/status" on http returns json
+  role   leader when status.leads
+}
+cluster web { nodes 2 of app }
+client api {
+  ping()     GET "/ping"
+  conflict() GET "/conflict"
+}
+workload traffic on web {
+  client  api
+  clients 4
+  rate    40/s
+  mix     ping 50%, conflict 50%
+}
+scenario "it holds" {
+  BODY
+}
+"""
+RUN = "run traffic for 3s\n"
+HITS = 'increase of metric "hits_total"'
+
+
+def summary_of(body: str, folder: Path):
+    return run_plan(folder, PLAN.replace("BODY", body), files={"app.py": APP}).summary
+
+
+@pytest.mark.parametrize(
+    ("check", "verdict"),
+    [
+        (f"expect {HITS} with {{ code: 500..599 }} of web == 0", "failed"),
+        (f"expect {HITS} with {{ code: [400..499, 502] }} of web == 0", "passed"),
+        (f'expect {HITS} with {{ code: ["502", "503"] }} of web == 0', "failed"),
+        (f"expect {HITS} with {{ kind: 500..599 }} of web == 0", "inconclusive"),
+        (f"expect 2 * {HITS} of web < 5", "failed"),
+        (f"expect not ({HITS} of web > 5)", "failed"),
+        (f"expect all({HITS} of n < 5 for n in web)", "failed"),
+        ("expect throughput on n1 + throughput on n2 within 5% of throughput", "passed"),
+        ("expect throughput on n1 > 90% * throughput", "failed"),
+        ("expect leader_changes(web) == 0", "passed"),
+    ],
+)
+def test_verdict(check: str, verdict: str, tmp_path: Path) -> None:
+    summary = summary_of(RUN + check, tmp_path)
+
+    assert summary.verdict == verdict, summary.because
+
+
+@pytest.mark.parametrize(
+    "check",
+    [
+        "let served = availability\n expect served >= 99%",
+        "expect 1 - error rate >= 0.99",
+        "expect all(availability on n >= 99% for n in web)",
+    ],
+)
+def test_a_pass_names_its_excuse(check: str, tmp_path: Path) -> None:
+    summary = summary_of(RUN + check, tmp_path)
+
+    assert summary.verdict == "passed", summary.because
+    assert "declined request" in summary.model_dump_json()
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        f"{RUN} let usual = throughput\n {RUN} expect usual < 45/s and throughput in usual +/- 2/s",
+        f"{RUN} expect count(traffic.requests) == 120",
+        f"{RUN} let sent = count(traffic.requests)\n expect sent == 120",
+        f"{RUN} when throughput > 45/s {{ expect false }}",
+        "run traffic for 8s { always throughput < 50/s }",
+        "run traffic for 8s { eventually within 5s throughput in 35/s..45/s }",
+        "run traffic until throughput in 35/s..45/s within 8s",
+        "run traffic for 3s { abort when throughput > 90/s or error rate > 50% }",
+    ],
+)
+def test_only_the_declared_load_is_measured(body: str, tmp_path: Path) -> None:
+    summary = summary_of(f'{body}\n expect no log line matches "panic"', tmp_path)
+
+    assert summary.verdict == "passed", summary.because
