@@ -129,7 +129,7 @@ def _resolve(
     found: dict[int, tuple[FaultTarget, ...]] = {}
     # Explicit targets are resolved first, because `others` means the remaining nodes.
     for position, target in sorted(enumerate(targets), key=lambda pair: _is_others(pair[1])):
-        # Where the nodes take turns, `others` stands beside one of them at a time.
+        # Where the nodes take turns, `others` leaves out only one of them.
         beside = found | {0: found[0][:1]} if _is_others(target) and is_rolling(fault) else found
         taken = [node for side in beside.values() for node in side if not node.is_mock]
         found[position] = resolve_nodes(target, context, topology, rng, taken, began)
