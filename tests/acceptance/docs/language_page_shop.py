@@ -1,4 +1,4 @@
-"""The shop that the second half of the one-page language tests."""
+"""The shop that the one-page language tests."""
 
 import argparse
 import itertools
@@ -9,6 +9,8 @@ import time
 import urllib.request
 from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+import psycopg
 
 ORDERS, IDS, PAGE_SIZE = {}, itertools.count(1), 2
 
@@ -36,6 +38,7 @@ class Handler(BaseHTTPRequestHandler):
             return self.answer(200 if sent["password"] == "secret" else 401, {"token": "t1"})
         if (number := next(IDS)) > self.server.stock:
             return self.answer(409, {})
+        self.server.database.execute("insert into orders values (%s)", [sent["item"]])
         order = ORDERS[number] = {"id": number, "item": sent["item"], "state": "new"}
         threading.Thread(target=charge, args=(order,), daemon=True).start()
         return self.answer(201, order)
@@ -50,9 +53,6 @@ class Handler(BaseHTTPRequestHandler):
         order = ORDERS.get(int(self.path.rpartition("/")[2]))
         return self.answer(200 if order else 404, order)
 
-    def do_DELETE(self):
-        self.answer(200, ORDERS.pop(int(self.path.rpartition("/")[2])))
-
 
 class Server(ThreadingHTTPServer):
     request_queue_size = 64
@@ -63,8 +63,9 @@ if __name__ == "__main__":
     parser.add_argument("ip")
     parser.add_argument("port", type=int)
     parser.add_argument("--stock", type=int)
-    parser.add_argument("--quiet", action="store_true")
     options = parser.parse_args()
+    database = psycopg.connect(os.environ["DATABASE_URL"], autocommit=True)
+    database.execute("create table if not exists orders (item text)")
     server = Server((options.ip, options.port), Handler)
-    server.stock = options.stock
+    server.stock, server.database = options.stock, database
     server.serve_forever()

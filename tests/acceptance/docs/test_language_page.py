@@ -1,4 +1,4 @@
-"""The language on one page: its plan runs, and its lists compile."""
+"""The language on one page: its plans run, and its lists compile and are complete."""
 
 from __future__ import annotations
 
@@ -10,37 +10,23 @@ import pytest
 from planc.cli.main import main
 from planc.diagnostics import Severity
 from planc.pipeline import check
-from planc_grammar.core import CORE, EXTENSIONS, extension_of
-from support.core_keywords import keywords_in, keywords_in_fragment
+from planc.vocabulary.functions import FUNCTIONS
+from planc_grammar.core import EXTENSIONS, extension_of
+from planc_vocabulary.faults import FAULTS
+from planc_vocabulary.measures import MEASURES
+from support.stores import program
 
 PAGE = (Path(__file__).parents[3] / "docs/language.md").read_text("utf-8")
-SMALL_PLAN, *PARTS, API_PLAN = (each.removeprefix("plan\n") for each in PAGE.split("```")[1::2])
-PLAN = "\n".join(PARTS)
-CORE_PART, _, EXTENSIONS_PART = PAGE.partition("## Extensions")
+STORE_PLAN, *SHOP_PARTS = (each.removeprefix("plan\n") for each in PAGE.split("```")[1::2])
+SHOP_PLAN = "\n".join(SHOP_PARTS)
 LINES = [
     (place, code)
-    for place, rows in re.findall(r"\nIn an? ([\w ]+).*:\n\n((?:- .*\n)+)", PAGE)
-    for row in rows.splitlines()
-    for code in re.findall(r"`([^`]+)`", row.partition(": ")[2])
+    for place, rows in re.findall(r"\nIn an? (\w+).*:\n\n((?:- .*\n)+)", PAGE)
+    for examples in re.findall(r"(?m)^- (?:[^`].*?: )?(`.*)", rows)
+    for code in re.findall(r"`([^`]+)`", examples)
 ]
 """The examples of the lists, each with the place that its list names."""
-AROUND = """
-use "others.plan"
-client tables over sql "psycopg" on port 5432 {
-  connect dbname "postgres"
-  value(k) query "select v from kv where k = {k}"
-}
-scenario "load" { run traffic for 1s }
-"""
-OTHERS = """library "What the lists refer to"
-service other {
-  command "other"
-  ports   http 8000, sql 5432
-  ready   tcp on http within 1s
-}
-cluster db { nodes 1 of other as db }
-client account over http on port 8000 { log_in() POST "/login" returns json.token }
-"""
+HOOKS = ("maintenance", "lie", "equivocate", "replay", "silence", "corrupt_messages")
 COMPOSE = "services: {web: {image: web}}"
 SERVER = '''"""A store whose nodes share one folder, so that it needs no replication."""
 import json, pathlib, sys, uuid
@@ -82,56 +68,69 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         (tmp_path / folder).mkdir()
     (tmp_path / "planc.yaml").touch()
     (tmp_path / "server.py").write_text(SERVER.format(folder=str(tmp_path / "shared")))
-    (tmp_path / "plans/page.plan").write_text(PLAN)
-    (tmp_path / "plans/api.plan").write_text(API_PLAN)
     (tmp_path / "shop.py").write_text(Path(__file__).with_name("language_page_shop.py").read_text())
-    (tmp_path / "plans/small.plan").write_text(SMALL_PLAN)
     monkeypatch.chdir(tmp_path)
     return tmp_path
 
 
 def plan_with(place: str, line: str) -> str:
-    """Return the page's declarations, with a line of a list in its place."""
-    plan = PLAN.partition("scenario ")[0] + AROUND
-    if not line.startswith("values()"):
-        plan = plan.replace("  value(k)", '  values() query "select v from kv"\n  value(k)')
-    match place:
-        case "file":
-            return f"{plan}{line}\n"
-        case "service":
-            return f"{plan}extend stores {{\n{line}\n}}\n"
-        case "cluster":
-            plan = plan.replace("service store {", "service store {\nparam cache = 100")
-        case "scenario":
-            planted = 'extend stores { plant stale "s" }'
-            load = "run traffic for 3s { at 1s pause n1 for 1s }"
-            return f'{plan}{planted}\nscenario "s" {{\n{load}\n{line}\n}}\n'
-    name = {"cluster": "stores", "client": "kv", "SQL client": "tables"}[place]
-    return re.sub(rf"(?m)^\w+ {name} .*\n", lambda head: f"{head[0]}{line}\n", plan, count=1)
+    """Return the declarations of the store, with a line of a list in its place."""
+    plan = STORE_PLAN.partition("scenario ")[0]
+    load = "run traffic for 3s { at 1s pause n1 for 1s }"
+    if place == "scenario":
+        hooks = "".join(f'hook {name} POST "/{name}" on http undo nothing\n' for name in HOOKS)
+        plan += f'extend stores {{\n{hooks}metrics GET "/metrics" on http\n}}\n'
+        plan = plan.replace("cluster stores {", 'cluster stores {\nalias "primary" to n1')
+        before = 'let lease = 2s\nlet victims = n1\nlet usual = 5/s\nmark "warm"\n'
+        return (
+            f'{plan}scenario "s" {{\n{load}\n{"" if line.startswith("let") else before}{line}\n}}\n'
+        )
+    plan += f'scenario "s" {{ {load} }}\n'
+    if place == "client":
+        return plan.replace("client kv {", f"client kv {{\n{line}")
+    return plan + {"file": f"{line}\n", "service": f"extend stores {{\n{line}\n}}\n"}[place]
 
 
-def test_every_line_of_the_lists_compiles(project: Path) -> None:
-    (project / "plans/others.plan").write_text(OTHERS)
+def listed_after(words: str) -> list[str]:
+    """Return the code of the page's line that starts with some words."""
+    (line,) = (each for each in PAGE.splitlines() if each.startswith(words))
+    return re.findall(r"`([^`]+)`", line)
+
+
+def test_every_line_of_the_page_compiles(project: Path) -> None:
+    windows = [each for each in listed_after("A window is") if not each.startswith("mark")]
+    lines = [*LINES, *(("scenario", f"expect availability {each} > 0%") for each in windows)]
     (project / "plans/compose.yaml").write_text(COMPOSE)
     (project / ".env").touch()
-    for number, (place, line) in enumerate(LINES):
+    (project / "plans/store.plan").write_text(STORE_PLAN)
+    (project / "plans/shop.plan").write_text(SHOP_PLAN)
+    for number, (place, line) in enumerate(lines):
         (project / f"plans/line{number}.plan").write_text(plan_with(place, line))
 
     errors = [each for each in check(cache=False).diagnostics if each.severity is Severity.ERROR]
 
-    assert len(LINES) > 35
+    assert len(LINES) > 100
     assert [(each.span.path, each.message) for each in errors] == []
 
 
-def test_the_page_shows_the_core_and_nothing_else() -> None:
-    inline = re.findall(r"`([^`\n]+)`", CORE_PART)
-    shown = keywords_in(PLAN).union(keywords_in(SMALL_PLAN), *map(keywords_in_fragment, inline))
+def test_the_page_lists_every_fault() -> None:
+    forms = [re.split(r"[{\[]", each.sentence)[0] for each in FAULTS.values()]
 
-    assert shown == CORE
+    assert [form for form in forms if f"`{form}" not in PAGE] == []
+
+
+def test_the_page_lists_every_measure() -> None:
+    assert [name for name in MEASURES if not re.search(rf"`expect [^`]*\b{name}\b", PAGE)] == []
+
+
+def test_the_listed_functions_exist() -> None:
+    listed = [*listed_after("- Of values:"), *listed_after("- Of nodes:")]
+
+    assert {each.partition("(")[0] for each in listed} <= FUNCTIONS.keys()
 
 
 def test_the_page_ends_with_the_extensions() -> None:
-    items = re.findall(r"(?m)^- \[(.+)\]\((.+)\): (.+)", EXTENSIONS_PART)
+    items = re.findall(r"(?m)^- \[(.+)\]\((.+)\): (.+)", PAGE.partition("## Extensions")[2])
     listed = {(topic, page) for topics, page, _ in items for topic in topics.split(", ")}
 
     assert listed == {(each.topic, each.page) for each in EXTENSIONS}
@@ -140,8 +139,17 @@ def test_the_page_ends_with_the_extensions() -> None:
 
 
 @pytest.mark.system
-def test_the_plan_passes(project: Path, capfd: pytest.CaptureFixture[str]) -> None:
+@pytest.mark.parametrize(
+    ("plan", "tests"), [(STORE_PLAN, 2), (SHOP_PLAN, 5)], ids=["store", "shop"]
+)
+def test_the_plan_passes(
+    plan: str, tests: int, project: Path, capfd: pytest.CaptureFixture[str]
+) -> None:
+    if "planc/postgres" in plan:
+        program("postgres")
+    (project / "plans/page.plan").write_text(plan)
+
     status = main(["run", "--on", "local"])
 
     out = capfd.readouterr().out
-    assert (status, "8 passed" in out) == (0, True), out
+    assert (status, f"{tests} passed" in out) == (0, True), out
