@@ -199,7 +199,7 @@ def imply_workloads(file: FileSymbols, tree: n.File, registry: dict[str, Symbol]
             first_runs.setdefault(name.id, name)
     for name in first_runs.values():
         if name.id in clients and (client := file.exactly(name.id, "client")):
-            workload = _workload_of(client, name, file, _named_target(name.id, tree, file))
+            workload = _workload_of(client, name, file, tree)
             file.implied[name.id, "workload"] = registry[workload.key] = workload
 
 
@@ -220,14 +220,28 @@ def _names_after_run(root: n.Node) -> list[n.Name]:
 def _named_target(client: str, tree: n.Node, file: FileSymbols) -> _Clusters:
     """Return a cluster after `on`, if each `run` of a client names one."""
     found: _Clusters = {}
-    for run in (each for each in walk(tree) if isinstance(each, n.Run)):
-        if any(each.id == client for each in run.workloads):
-            lines = (e for e in run.settings if isinstance(e, n.Setting) and e.word == "nodes")
-            name = next((written_name(each.arguments[0]) for each in lines), "")
-            if not (cluster := file.exactly(name, "cluster")):
-                return {}
-            found = {name: cluster}
+    for run in _runs_of(client, tree):
+        lines = (e for e in run.settings if isinstance(e, n.Setting) and e.word == "nodes")
+        name = next((written_name(each.arguments[0]) for each in lines), "")
+        if not (cluster := file.exactly(name, "cluster")):
+            return {}
+        found = {name: cluster}
     return found
+
+
+def _named_mix(client: str, tree: n.Node) -> list[n.Mix]:
+    """Return the first `mix` after `with`, if each `run` of a client has one.
+
+    No run then sends all operations, so they need not all suit a workload.
+    """
+    runs = _runs_of(client, tree)
+    mixes = [[each for each in run.settings if isinstance(each, n.Mix)] for run in runs]
+    return mixes[0][:1] if all(mixes) else []
+
+
+def _runs_of(client: str, tree: n.Node) -> list[n.Run]:
+    runs = (each for each in walk(tree) if isinstance(each, n.Run))
+    return [run for run in runs if any(each.id == client for each in run.workloads)]
 
 
 def default_cluster(workload: Symbol, client: n.Node | None) -> n.Name | None:
@@ -247,13 +261,15 @@ def default_cluster(workload: Symbol, client: n.Node | None) -> n.Name | None:
     return None
 
 
-def _workload_of(client: Symbol, name: n.Name, file: FileSymbols, named: _Clusters) -> Symbol:
-    targets, span = named or _targets(client, name.id, file), name.span
+def _workload_of(client: Symbol, name: n.Name, file: FileSymbols, tree: n.File) -> Symbol:
+    targets = _named_target(name.id, tree, file) or _targets(client, name.id, file)
+    span = name.span
     inherited = file.implied.get((name.id, "workload"))
     if inherited and _still_applies(inherited, targets, file):
         return inherited
     cluster = n.Name(span, next(iter(targets), ""))
-    node = n.Workload(span, name, cluster, (n.Setting(span, "client", (name,)),))
+    lines = (n.Setting(span, "client", (name,)), *_named_mix(name.id, tree))
+    node = n.Workload(span, name, cluster, lines)
     label = shared_label(name.id, "workload")
     # The history tells workloads apart by their names, so `a.kv` and `b.kv` need different ones.
     own_name = name.id.replace(".", "_")
