@@ -11,6 +11,7 @@ from planc.analysis.constant_folding import number_of
 from planc.analysis.cross_service_resolver import CrossServiceResolver
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.generator_source_resolver import resolve_schema
+from planc.analysis.node_types import is_list_of_observations
 from planc.analysis.operator_type_rules import check_pattern
 from planc.analysis.scope import Scope
 from planc.analysis.type_compatibility import COMPUTABLE, describe_type, fits, unit_help
@@ -90,7 +91,7 @@ class ExpectationResolver:
 
     def levels_off(self, node: n.ExpectLevelsOff, scope: Scope) -> m.ExpectLevelsOff:
         value = self.resolver.analyse(node.value, scope)
-        if value.type not in {*COMPUTABLE, "any"}:
+        if value.type not in {*COMPUTABLE, "any"} and not is_list_of_observations(value):
             self.problems.report(
                 "not-comparable",
                 node.value.span,

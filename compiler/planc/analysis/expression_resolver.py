@@ -24,6 +24,7 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.vocabulary import UNITS
 from planc_vocabulary.measures import WORD_MEASURES
+from planc_vocabulary.phrases import shorten
 from planc_vocabulary.units import to_si
 
 PEER_WORDS = ("name", "ip", "ip6", "index", "zone")
@@ -130,7 +131,8 @@ class ExpressionResolver(ResolverBase):
 
     def literal(self, node: n.Expr, type_name: str, value: float, written: str) -> m.Expression:
         if not constant_folding.is_sane(value):
-            self.problems.report("number-too-large", node.span, f"`{written[:20]}` is too large")
+            shown = shorten(written, 30, "...")
+            self.problems.report("number-too-large", node.span, f"`{shown}` is too large")
             return self.placeholder(node.span)
         return m.Constant(span=node.span, type=type_name, value=value, written=written)
 
