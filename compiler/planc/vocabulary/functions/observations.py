@@ -54,7 +54,8 @@ DEFINITIONS = (
         "url(T, PORT)",
         ("nodes", "any"),
         "text",
-        "Returns `scheme://host:port`, with [the port's scheme](expressions.md#addresses). The port"
+        "Returns `scheme://host:port`, with"
+        " [the port's scheme](expressions.md#hosts-ports-and-urls). The port"
         " is optional if the node has only one.",
         'expect http GET "{url(shop)}/health" has code == 200',
         needs="world",
