@@ -131,6 +131,7 @@ class Lifecycle:
                 finally:
                     self.config.show_phase(Phase.STOP)
                     await self._tear_down()
+                    self.outcome.summarize()
                     self.recorder.close()
 
     def _protected_seconds(self) -> float:
@@ -140,7 +141,7 @@ class Lifecycle:
     def _record_abandoned(self, error: PlancError) -> None:
         summary = self.recorder.summary
         if is_judged(summary) and summary.verdict not in AS_EXPECTED:
-            summary.remarks = list(dict.fromkeys([*summary.remarks, error.message]))
+            self.recorder.remark(error.message)
         record_error(summary, self.recorder.notes, error, self.config.declaration)
 
     async def _set_up(self, parameters: Mapping[str, Any]) -> None:
@@ -274,12 +275,12 @@ class Lifecycle:
         if traits_of(self.topology.world.name).local_programs:
             from planc_runtime.engine.startup.project_remarks import add_remarks
 
-            add_remarks(self.recorder.summary, self.topology, self.config)
+            add_remarks(self.recorder, self.topology, self.config)
         summary, names = self.recorder.summary, self.config.declaration.body.__globals__
         if is_judged(summary):
             has_passed = summary.verdict in AS_EXPECTED
             clusters = self.topology.clusters
-            summary.remarks += describe_idle_clusters(names, clusters, has_passed=has_passed)
+            self.recorder.remark(*describe_idle_clusters(names, clusters, has_passed=has_passed))
         if not summary.is_unavailable and summary.verdict in (
             ScenarioVerdict.ERROR,
             ScenarioVerdict.FAILED,
@@ -287,7 +288,8 @@ class Lifecycle:
         ):
             from planc_runtime.engine.startup.environment_advice import environment_advice
 
-            summary.add_context(*environment_advice(self.topology.nodes(), self.config.root))
+            advice = environment_advice(self.topology.nodes(), self.config.root)
+            self.recorder.accounts.context.extend(advice)
 
     def _store(self) -> None:
         """Write the history and the monitors' data. The event log is written continuously."""
@@ -338,4 +340,4 @@ class Lifecycle:
         if hung := hanging_nodes(self.topology.nodes(), summary, self.oplog.history.operations):
             from planc_runtime.engine.explain.hang_traces import describe_hangs
 
-            summary.stacks = await describe_hangs(hung, self.config)
+            self.recorder.description.stacks = await describe_hangs(hung, self.config)

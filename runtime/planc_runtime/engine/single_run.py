@@ -123,7 +123,7 @@ def _run_in(
         settings = replace(settings, may_adopt=_may_adopt(declaration), project=config.root)
         settings = replace(settings, links=folder.parent)
         if uses_compose(declaration.clusters):
-            config = optional_parts.with_stacks(config, summary)
+            config = optional_parts.with_stacks(config, notes.docket)
         config = _with_redacted_progress(config)
         measured = coverage and coverage.running(summary)
         with (

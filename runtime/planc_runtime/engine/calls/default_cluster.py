@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from planc_runtime.engine.clients.factory import program_of, served_by
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -16,8 +16,10 @@ from planc_runtime.plan.library_loader import declared
 class DefaultCluster:
     """Finds the service that a client is meant for, since a name such as `http` fits many."""
 
-    def __init__(self, config: ScenarioConfig, topology: Topology, remarks: list[str]) -> None:
-        self._config, self._topology, self._remarks = config, topology, remarks
+    def __init__(
+        self, config: ScenarioConfig, topology: Topology, remark: Callable[[str], None]
+    ) -> None:
+        self._config, self._topology, self._add_remark = config, topology, remark
         self._called: dict[Client, set[object]] = defaultdict(set)
 
     def note(self, client: Client, nodes: Sequence[ClusterNode]) -> None:
@@ -48,9 +50,7 @@ class DefaultCluster:
         return fitting[first]
 
     def _remark(self, client: Client, chosen: str, other: str) -> None:
-        remark = (
+        self._add_remark(
             f"a call of {client.name} without `on` went to {chosen}, but {other} has such a "
             f"port too; write `on {chosen}` or `on {other}`"
         )
-        if remark not in self._remarks:
-            self._remarks.append(remark)

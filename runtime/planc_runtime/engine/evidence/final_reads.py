@@ -136,9 +136,7 @@ class FinalReads:
 
         faults = [each.record for each in self.faults.all]
         report = await ReplicaReads(reader, faults, self.phases).compare_with(reference)
-        for remark in report.remarks:
-            if remark not in self.recorder.summary.remarks:
-                self.recorder.summary.remarks.append(remark)
+        self.recorder.remark(*report.remarks)
         self.replica_doubts.extend(report.doubts)
         self.replaced_primaries[reader.cluster_tag.name].update(report.replaced)
 

@@ -21,7 +21,7 @@ from planc_vocabulary.scenario_facts import Feature
 
 @dataclass(frozen=True, slots=True)
 class Reach:
-    """Records the counts of a run in its summary."""
+    """Adds the counts of a run to its description."""
 
     config: ScenarioConfig
     summary: ScenarioSummary
@@ -39,7 +39,7 @@ class Reach:
             facts.measures
         )
         is_checked |= self.summary.run is not None and shows_races
-        self.summary.reach = [
+        self.notes.accounts.description.reach = [
             *_overlaps(record, is_checked=is_checked),
             *(self.meetings.counts() if is_checked else ()),
             *of_nodes,

@@ -34,6 +34,7 @@ from planc_runtime.engine.record.entries import (
     OfTrial,
     Overlooked,
     Premature,
+    Remarked,
     Restarts,
     SeenAgain,
     Sighted,
@@ -57,6 +58,8 @@ class Docket:
         self.next_number = 0
         self.reasons: list[Reason] = []
         self.excuses: dict[Excused, None] = {}
+        self.remarks: dict[str, str] = {}
+        """The remarks that stand, by their topics."""
         self.ending = Ending.UNDECIDED
         self.because: str | None = None
         """The text of the error that has ended the run, unless the results explain its verdict."""
@@ -80,6 +83,17 @@ class Docket:
         """Record what a check of planc's own has seen, and return its number."""
         self.append(Sighted(number := self.new_number(), heading, sighting, at))
         return number
+
+    def remark(self, *texts: str, leads: bool = False) -> None:
+        """Add the remarks that are new. With `leads`, they precede the earlier ones."""
+        for text in reversed(texts) if leads else texts:
+            if text not in self.remarks:
+                self.append(Remarked(text, text, leads))
+
+    def revise_remark(self, topic: str, text: str) -> None:
+        """Replace the remark on a topic. An empty text withdraws it."""
+        if self.remarks.get(topic, "") != text:
+            self.append(Remarked(topic, text))
 
     def new_number(self) -> int:
         self.next_number += 1
@@ -113,6 +127,12 @@ class Docket:
                 self.excuses[entry.excuse] = None
             case Unchecked():
                 self._excuse_unchecked(entry)
+            case Remarked(topic, text, leads):
+                self.remarks.pop(topic, None)
+                if text:
+                    self.remarks[topic] = text
+                if leads:
+                    self.remarks = {topic: text} | self.remarks
             case Stopped():
                 self.ending, self.because, self.has_all_results = entry.ending, entry.because, False
             case Closed():

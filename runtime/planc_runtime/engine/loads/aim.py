@@ -13,7 +13,6 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import DECLARED_FAULT
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.flows import Flow, FlowCall
-from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.workloads.spec import LoadSpec
 
 if TYPE_CHECKING:
@@ -22,7 +21,7 @@ if TYPE_CHECKING:
 
 @dataclass(slots=True)
 class Aim:
-    summary: ScenarioSummary
+    remark: Callable[[str], None]
     _operations: list[AimedOperation] = field(default_factory=list)
     _starts: list[asyncio.Event] = field(default_factory=list)
 
@@ -112,10 +111,6 @@ class Aim:
         incident = f"`{block[0]}`" if (block := DECLARED_FAULT.get()) else "a fault"
         reason = f"failed before: {write.error}" if write.error else "skipped its last write"
         self.remark(f"`{write.label}` did not meet {incident}, as it {reason}")
-
-    def remark(self, text: str) -> None:
-        if text not in self.summary.remarks:
-            self.summary.remarks.append(text)
 
 
 def _place_of_write(client: Client, name: str) -> int | None:

@@ -180,7 +180,7 @@ class LoadRunner:
                 load = await share.drive(connections, self.oplog.history, seconds, until)
         if count := self.reserved_keys.exclude_rejected(share.spec):
             writes = plural(count, "write")
-            self.recorder.summary.remarks.append(
+            self.recorder.remark(
                 f"the store rejected {writes} to planc's reserved keys, which no measure counts"
             )
         return load

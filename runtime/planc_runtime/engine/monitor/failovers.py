@@ -8,9 +8,9 @@ from math import inf
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.normalize import normalize_operation
-from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.operation_verbs import READING_VERBS
 from planc_vocabulary.result_kinds import Routine
 
@@ -18,17 +18,14 @@ from planc_vocabulary.result_kinds import Routine
 class Failovers:
     """Keeps a remark for each fault after which the plan has waited in vain for a new leader."""
 
-    def __init__(self, faults: ActiveFaults, oplog: OperationLog, summary: ScenarioSummary) -> None:
-        self._faults, self._oplog, self._summary = faults, oplog, summary
+    def __init__(self, faults: ActiveFaults, oplog: OperationLog, recorder: Recorder) -> None:
+        self._faults, self._oplog, self._recorder = faults, oplog, recorder
 
     def has_failed_over(self, nodes: Sequence[ClusterNode]) -> bool:
         has_failed_over = _has_failed_over(nodes, self._faults, self._oplog)
         if applied := [each for each in self._faults.all if each.is_disturbance]:
-            remark, remarks = _remark_on(applied[-1]), self._summary.remarks
-            if has_failed_over and remark in remarks:
-                remarks.remove(remark)
-            elif not has_failed_over and remark not in remarks:
-                remarks.append(remark)
+            remark = _remark_on(applied[-1])
+            self._recorder.docket.revise_remark(remark, "" if has_failed_over else remark)
         return has_failed_over
 
 

@@ -81,7 +81,7 @@ class ValueReaders:
 
         nodes = [self.topology.node_on(node.placement.name) for node in target]
         if self._failovers is None:
-            self._failovers = Failovers(self.faults, self.oplog, self.extender.recorder.summary)
+            self._failovers = Failovers(self.faults, self.oplog, self.extender.recorder)
         return self._failovers.has_failed_over(nodes)
 
     async def _majority_serves(self, target: NodeSet, bound: float) -> Qualified | Refuted:

@@ -279,6 +279,16 @@ Overlooked = LateWait | AbsentAnswers | RejectedSessions | SkippedMessages | Fai
 
 
 @dataclass(frozen=True, slots=True)
+class Remarked:
+    """An observation that no claim checks. It replaces an earlier one on its topic."""
+
+    topic: str
+    text: str
+    """Empty if the earlier one does not hold any more."""
+    leads: bool = False
+
+
+@dataclass(frozen=True, slots=True)
 class Stopped:
     """An error has ended the run."""
 
@@ -369,6 +379,7 @@ Entry = (
     | Spared
     | Unchecked
     | Overlooked
+    | Remarked
     | Stopped
     | Closed
     | Aftermath

@@ -78,7 +78,7 @@ class LastingErrors:
             for ending in endings:
                 healed = ending.healing.healed_at
                 seen = (messages.errors_after(each, healed) for each in suspects[ending])
-                self.recorder.summary.remarks += next(filter(None, seen), [])
+                self.recorder.remark(*next(filter(None, seen), []))
             return
         everyone = [each for ending in endings for each in suspects[ending]]
         self.recorder.notes.awaited |= {each.workload.name for each in everyone if each.ends_badly}

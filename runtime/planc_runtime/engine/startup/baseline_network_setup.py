@@ -53,4 +53,4 @@ async def apply_normal_links(
     hosts = [node.machine for node in nodes]
     handle = await world.impair(frozenset(both_ways(hosts, hosts)), rule)
     recorder.emit("links", cluster=cluster.name, proof=handle.evidence.proof)
-    recorder.summary.conditions.append(f"{cluster.name}: {handle.evidence.proof}")
+    recorder.description.conditions.append(f"{cluster.name}: {handle.evidence.proof}")

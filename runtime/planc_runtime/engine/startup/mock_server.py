@@ -156,9 +156,7 @@ class MockServer:
                 )
 
     def _remark(self, text: str) -> None:
-        remark = f"the mock {self.name} {text}"
-        if remark not in self._recorder.summary.remarks:
-            self._recorder.summary.remarks.append(remark)
+        self._recorder.remark(f"the mock {self.name} {text}")
 
     async def _find_address(self, host: str) -> None:
         requested_port = self._mock.port or 0

@@ -16,26 +16,28 @@ from planc_runtime.engine.startup.command_files import class_locations, named_fi
 from planc_runtime.engine.startup.stale_programs import libraries_of, newer_source
 from planc_runtime.engine.startup.stale_programs.files import closure, name_in
 from planc_runtime.engine.startup.start_advice import start_advice
+from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.interfaces.setups import Reuse
-from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import ScenarioVerdict
 from planc_vocabulary.result_kinds import Routine
 
 
-def add_remarks(summary: ScenarioSummary, topology: Topology, config: ScenarioConfig) -> None:
+def add_remarks(recorder: Recorder, topology: Topology, config: ScenarioConfig) -> None:
     """Call this after the scenario, whose verdict decides which remarks matter."""
+    summary = recorder.summary
     own = [each for each in topology.nodes() if not each.external and not each.spare]
     nodes = [each for each in own if not runs_from_image(each.service, topology.world)]
     if summary.verdict in (ScenarioVerdict.ERROR, ScenarioVerdict.FAILED):
         advice = (start_advice(each, config) for each in nodes)
-        summary.add_context(*dict.fromkeys(filter(None, advice)))
+        recorder.accounts.context.extend(dict.fromkeys(filter(None, advice)))
     of_setups = list(_copied_setups(nodes, summary.verdict))
     of_setups += (remark for each in nodes for remark in each.setup_remarks)
     nodes = list({each.service: each for each in nodes if each.starts}.values())
     tree = SourceTree(config.root)
     with config.builds.own_reads():
-        summary.old_programs = list(_old_programs(nodes, tree))
-    summary.remarks[:0] = dict.fromkeys(summary.old_programs)
-    summary.remarks += [*of_setups, *dict.fromkeys(_programs_of_wheels(nodes, config.root))]
+        recorder.description.old_programs = list(_old_programs(nodes, tree))
+    recorder.docket.remark(*recorder.description.old_programs, leads=True)
+    recorder.remark(*of_setups, *_programs_of_wheels(nodes, config.root))
 
 
 def _programs_of_wheels(nodes: Sequence[ClusterNode], root: Path) -> Iterator[str]:

@@ -54,6 +54,7 @@ class Recorder:
         self.config = config
         self._events = events
         self.summary = summary
+        """It is only read here. `summarize` builds it."""
         self.notes = notes or RunNotes()
         self.pending = PendingStatements()
         self.window_boundary = Notifier()
@@ -80,6 +81,14 @@ class Recorder:
     @property
     def docket(self) -> Docket:
         return self.notes.docket
+
+    @property
+    def accounts(self) -> Accounts:
+        return self.notes.accounts
+
+    @property
+    def description(self) -> Description:
+        return self.notes.accounts.description
 
     @property
     def results(self) -> list[ExpectationSummary]:
@@ -200,10 +209,9 @@ class Recorder:
         """Record an incidental error that does not affect the observations."""
         self.emit("note", text=text)
 
-    def remark(self, text: str) -> None:
-        """Add a remark to the result, unless it is already there."""
-        if text not in self.summary.remarks:
-            self.summary.remarks.append(text)
+    def remark(self, *texts: str) -> None:
+        """Add the remarks that the run does not have yet."""
+        self.docket.remark(*texts)
 
     def close(self) -> None:
         self._events.close()
@@ -368,8 +376,7 @@ class Recorder:
         assert finding is not None
         line, text, verdict = finding.heading.line, finding.heading.text, finding.verdict
         self.has_failed_since_fault |= verdict.result is Result.FAILED and self.is_recording
-        for remark in verdict.remarks:
-            self.remark(remark)
+        self.remark(*verdict.remarks)
         result = finding.result
         self.emit(
             "expectation", line=line, text=text, result=result.value, measured=verdict.measured

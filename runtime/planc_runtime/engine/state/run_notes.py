@@ -3,16 +3,27 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field
 
 from planc_runtime.engine.judge.docket import Docket
 from planc_runtime.engine.record.claims import Strength
 from planc_runtime.engine.record.entries import Comparable
 from planc_runtime.engine.scenario_config import Refusal, RefusedLoad
+from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.story import Story
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.summary import (
+    CleanUpSummary,
+    ExitSummary,
+    FaultSummary,
+    NodeSummary,
+    OmissionSummary,
+    PartSummary,
+    Reached,
+    StatementSummary,
+    WorkloadSummary,
+)
 from planc_runtime.results.verdict_rule import Ending
 from planc_vocabulary.result_kinds import Excused
 
@@ -41,9 +52,41 @@ class EndingError:
 
 
 @dataclass(slots=True)
-class Accounts:
-    """What a live run adds to its failures for a reader, by the numbers of their claims."""
+class Description:
+    """The fields of a `ScenarioSummary` that describe its run. An empty one is not known yet."""
 
+    duration: float = 0.0
+    conditions: list[str] = field(default_factory=list)
+    faults: list[FaultSummary] = field(default_factory=list)
+    idle_faults: list[StatementSummary] = field(default_factory=list)
+    workloads: list[WorkloadSummary] = field(default_factory=list)
+    added: Mapping[str, int] = field(default_factory=dict)
+    reach: list[Reached] = field(default_factory=list)
+    errors: list[Exchange] = field(default_factory=list)
+    nodes: list[NodeSummary] = field(default_factory=list)
+    exits: list[ExitSummary] = field(default_factory=list)
+    killed_nodes: list[str] = field(default_factory=list)
+    old_programs: list[str] = field(default_factory=list)
+    other_logs: list[NodeSummary] = field(default_factory=list)
+    logged: list[str] = field(default_factory=list)
+    logged_with_error: list[str] = field(default_factory=list)
+    stacks: list[str] = field(default_factory=list)
+    not_executed: list[OmissionSummary] = field(default_factory=list)
+    not_reached: list[StatementSummary] = field(default_factory=list)
+    clean_up: list[CleanUpSummary] = field(default_factory=list)
+    replay: str = ""
+
+
+@dataclass(slots=True)
+class Accounts:
+    """What a live run tells a reader. No verdict rests on it. The numbers are those of claims."""
+
+    description: Description = field(default_factory=Description)
+    context: list[str] = field(default_factory=list)
+    """The lines that follow the reason of the verdict."""
+    parts: dict[str, PartSummary] = field(default_factory=dict)
+    """The titled parts that have begun."""
+    lines_of_clean_up: set[str] = field(default_factory=set)
     stories: dict[int, Story] = field(default_factory=dict)
     periods: dict[int, list[float]] = field(default_factory=dict)
     """The time of the first request in an outage."""

@@ -167,7 +167,7 @@ class AbortMonitor:
         try:
             await healing
         except PlancError as failure:
-            self.recorder.summary.remarks.append(failure.message)
+            self.recorder.remark(failure.message)
             raise
 
     def _report_undecided(self) -> None:

@@ -50,15 +50,15 @@ class CleanUp:
             line=str(line), text=line.text, outcome="failed", because="it was interrupted"
         )
         self._statements.append(_Statement(action, needs, record))
-        own = set(map(str, statements_in(location, summary.source)))
-        summary.statements = [each for each in summary.statements if each.line not in own]
+        own = statements_in(location, summary.source)
+        self.recorder.accounts.lines_of_clean_up.update(map(str, own))
 
     async def run(self, stated_timeout: float) -> None:
         """Try each statement, and record its outcome. A cancellation waits for the last one."""
         if not self._statements:
             return
         self.config.show_phase(Phase.STOP, "the clean-up")
-        self.recorder.summary.clean_up += [each.record for each in self._statements]
+        self.recorder.description.clean_up += [each.record for each in self._statements]
         token = PROTECTION.set(None)  # Each statement has its own limit.
         try:
             # The verdict is known, and a deliberate defect must not swallow a deletion.

@@ -140,7 +140,7 @@ class Trials(AsyncIterator["Trial"]):
         """Stop the trials because an unrelated error has ended the scenario."""
         assert self._source is not None
         self._source.close()
-        self._recorder.summary.remarks.append(f"it ended while {self.name} was {show(value)}")
+        self._recorder.remark(f"it ended while {self.name} was {show(value)}")
         if self._failed:
             self._conclude()
 

@@ -124,7 +124,7 @@ class BlockTasks:
             if not self._recorder.config.strategy.gives_up_failed_actions:
                 raise
             self.was_interrupted = True
-            self._recorder.summary.remarks.append(f"an action was given up: {error.message}")
+            self._recorder.remark(f"an action was given up: {error.message}")
         finally:
             PLACE.set(outer)
         self._done += 1
@@ -393,9 +393,8 @@ class BlockRunner:
             self.oplog.unmerged.clear()
             self.oplog.forked.clear()
             for workload in filter(values.get, workloads):
-                self.recorder.summary.remarks += remarks(
-                    workload, self.oplog.history.operations[first_operation:]
-                )
+                sent = self.oplog.history.operations[first_operation:]
+                self.recorder.remark(*remarks(workload, sent))
             for monitor in monitors:
                 monitor.record_verdict()
             await uninterruptible(running.injector.heal_injected())

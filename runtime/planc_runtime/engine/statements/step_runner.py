@@ -131,7 +131,7 @@ class StepRunner:
         """Execute a step that is an action. `in_block` says that waiting would delay others."""
         if self._phases.load_since is not None:
             if (taken := self._recorder.config.strategy.step_under_load(step)) is None:
-                self._recorder.summary.remarks.append(f"`{step.describe()}` was not checked")
+                self._recorder.remark(f"`{step.describe()}` was not checked")
                 return
             step = taken
         options = dict(step.options)

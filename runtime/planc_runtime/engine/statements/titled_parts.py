@@ -19,9 +19,7 @@ async def running_part(
     recorder: Recorder, phases: RunPhases, title: str, location: SourceLocation
 ) -> AsyncIterator[None]:
     summary = recorder.summary
-    part = next((each for each in summary.parts if each.title == title), None)
-    if part is None:  # A hand-written module need not list its parts.
-        summary.parts.append(part := PartSummary(title=title))
+    part = recorder.accounts.parts.setdefault(title, PartSummary(title=title))
     part.line, part.has_ended = recorder.line_of(location), False
     part.statements = list(map(str, statements_in(location, summary.source)))
     recorder.emit_step(location, title)

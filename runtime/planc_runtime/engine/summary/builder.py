@@ -1,6 +1,8 @@
-"""The one function that gives a summary the results, the reasons and the verdict of its run."""
+"""The one function that builds the summary of a run. No other part of the engine writes to it."""
 
 from __future__ import annotations
+
+from dataclasses import fields
 
 from planc_runtime.engine.judge.docket import Docket
 from planc_runtime.engine.state.run_notes import Accounts
@@ -11,13 +13,18 @@ from planc_runtime.results.verdict_rule import set_verdict
 
 
 def summarize(summary: ScenarioSummary, docket: Docket, accounts: Accounts) -> None:
-    """Derive them all from the record. A second call replaces what the first has derived."""
+    """Complete a scenario's initial summary. A second call replaces what the first has derived."""
+    for each in fields(accounts.description):
+        if value := getattr(accounts.description, each.name):
+            setattr(summary, each.name, value)
+    summary.statements = [e for e in summary.statements if e.line not in accounts.lines_of_clean_up]
+    summary.parts = list(({each.title: each for each in summary.parts} | accounts.parts).values())
+    summary.remarks = list(dict.fromkeys(docket.remarks.values()))
     summary.expectations = _results(docket, accounts)
     summary.reasons, summary.excuses = list(docket.reasons), list(docket.excuses)
     because = explain_results(summary) if docket.because is None else docket.because
-    context = summary.context
     set_verdict(summary, docket.ending, because, has_all_results=docket.has_all_results)
-    summary.add_context(*context)
+    summary.add_context(*accounts.context)
 
 
 def _results(docket: Docket, accounts: Accounts) -> list[ExpectationSummary]:

@@ -90,27 +90,27 @@ def record_error(
     if isinstance(error, OldOutputUsed):
         docket.append(Doubted(Reason(kind=ResultKind.OLD_OUTPUT, text=error.message)))
     has_passed = summary.verdict is ScenarioVerdict.PASSED
+    summarize(summary, docket, notes.accounts)
     if notes.ending not in (Ending.UNDECIDED, Ending.INTERRUPTED) and not has_passed:
-        summarize(summary, docket, notes.accounts)
         return
     location = _body_location(error, declaration)
     is_timeout = isinstance(error, PlancError) and error.is_timeout
     notes.ending_error = EndingError(location.line if location else None, is_timeout)
     ending, because = _record(summary, notes, error, location, declaration)
+    if location is not None:
+        if isinstance(error, PlancError) and error.follows_a_round:
+            location = end_of_loop(location)
+        notes.accounts.description.not_reached = [
+            StatementSummary(line=str(line), text=line.text)
+            for line in statements_after(location, declaration.plan.source)
+        ]
     if has_passed and ending is Ending.INTERRUPTED:
         # An interrupt that comes after the checks has not cut the run short.
         summary.because = because
     else:
         docket.append(Stopped(ending, because))
-        summary.context = []
+        notes.accounts.context.clear()
         summarize(summary, docket, notes.accounts)
-    if location is not None:
-        if isinstance(error, PlancError) and error.follows_a_round:
-            location = end_of_loop(location)
-        summary.not_reached = [
-            StatementSummary(line=str(line), text=line.text)
-            for line in statements_after(location, declaration.plan.source)
-        ]
 
 
 def record_failed_clean_up(summary: ScenarioSummary) -> None:
@@ -187,7 +187,6 @@ def _record(
             return Ending.ERROR, f"planc itself failed: {message}"
         case _:
             cause = KeyboardInterrupt if isinstance(error, RunawayInterrupt) else type(error)
-            summarize(summary, notes.docket, notes.accounts)
             count = summary.failure_count
             found = f" after it had found {plural(count, 'failure')}" if count else ""
             return Ending.INTERRUPTED, f"the run was interrupted ({cause.__name__}){found}"

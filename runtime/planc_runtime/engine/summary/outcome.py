@@ -89,13 +89,13 @@ class ScenarioOutcome:
         summary, docket = self.recorder.summary, self.recorder.docket
         if docket.ending is not Ending.INTERRUPTED and (void := self._ending_of_backend()):
             docket.append(void)
-            summary.context = []
+            self.recorder.accounts.context.clear()
             return self.summarize()
         self.observer.check_exits()
         if not docket.can_conclude:
             return self.summarize()
         if docket.ending is Ending.UNSUPPORTED:
-            summary.remarks.append(f"the rest was skipped: {docket.because}")
+            docket.remark(f"the rest was skipped: {docket.because}")
             summary.skip = None
         if any(each.sides for each in self.faults.all if each.kind not in HEALED_BY_START):
             from planc_runtime.engine.evidence.lost_answers import discount_unsent_requests
@@ -105,7 +105,8 @@ class ScenarioOutcome:
         docket.append(self._closing(unreached))
         self.summarize()
         judge_parts(summary)
-        return self._explain()
+        self._explain()
+        return self.summarize()
 
     def summarize(self) -> None:
         summarize(self.recorder.summary, self.recorder.docket, self.recorder.notes.accounts)
@@ -150,14 +151,14 @@ class ScenarioOutcome:
 
     def _explain(self) -> None:
         """Add the exits, faults, probes and log lines that help to understand the verdict."""
-        summary = self.recorder.summary
+        summary, context = self.recorder.summary, self.recorder.accounts.context
         if summary.verdict in JUDGED and summary.verdict is not ScenarioVerdict.PASSED:
             self._tell_stories()
         self._mention_idle_faults()
         self._mention_rejected_load()
         if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
             for node in (each for each in self.topology.nodes() if each.failed_probe):
-                summary.add_context(f"{node.display_name} was not ready: {node.failed_probe}")
+                context.append(f"{node.display_name} was not ready: {node.failed_probe}")
             self._mention_failed_start()
 
     def _mention_failed_start(self) -> None:
@@ -166,7 +167,7 @@ class ScenarioOutcome:
         for each in self.exits.all:
             is_early = each.started is not None and each.at - each.started < _START_SECONDS
             if is_early and not each.cause and each.node in nodes:
-                self.recorder.summary.add_context(*describe_early_exit(nodes[each.node]))
+                self.recorder.accounts.context.extend(describe_early_exit(nodes[each.node]))
                 return
 
     def _tell_stories(self) -> None:
@@ -241,16 +242,16 @@ class ScenarioOutcome:
         self._mention_expected_exits(periods or [(0.0, inf)])
         if failed and all(each.kind is ResultKind.RACE for each in failed):
             return  # The errors in the logs are those of all the other trials.
-        summary.logged = logged_errors(logs, None)
+        accounts.description.logged = logged_errors(logs, None)
         if not failed and errors and (began := errors[0].first) is not None:
-            summary.logged_with_error = logged_errors(logs, (0.0, began + WINDOW_MARGIN))
+            period = 0.0, began + WINDOW_MARGIN
+            accounts.description.logged_with_error = logged_errors(logs, period)
         operations = self.oplog.history.operations
         pairs = zip(numbers, failed, strict=True)
         in_logs = [(n, each) for n, each in pairs if each.kind is not ResultKind.UNEXPECTED_EXIT]
         for number, failure in in_logs[:_EXPLAINED]:
             lines = lines_near(failure, operations, logs, faults, self.phases.now())
             accounts.log_lines[number] = lines
-        self.summarize()
 
     @property
     def _settled_at(self) -> float:
@@ -275,19 +276,21 @@ class ScenarioOutcome:
             if each.node in down or any(start <= each.at <= end for start, end in periods)
         ]
         if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
-            summary.add_context(*describe_expected_exits(exits, failure_text(summary)))
+            self.recorder.accounts.context.extend(
+                describe_expected_exits(exits, failure_text(summary))
+            )
 
     def _mention_idle_faults(self) -> None:
         """Name the faults that the plan allows to be idle."""
-        summary = self.recorder.summary
+        docket, description = self.recorder.docket, self.recorder.description
         if self.config.declaration.idle_faults:
-            summary.idle_faults = [
+            description.idle_faults = [
                 StatementSummary(line=each.line, text=each.name)
-                for each in ineffective_faults(self.recorder.docket.record.faults)
+                for each in ineffective_faults(docket.record.faults)
             ]
-            if not any(each.kind is ResultKind.FAULT_WITHOUT_EFFECT for each in summary.reasons):
-                idle = ", ".join(f"`{each.text}`" for each in summary.idle_faults)
-                summary.remarks[:0] = [f"no effect, as allowed: {idle}"] if idle else []
+            idle = ", ".join(f"`{each.text}`" for each in description.idle_faults)
+            if idle and all(e.kind is not ResultKind.FAULT_WITHOUT_EFFECT for e in docket.reasons):
+                docket.remark(f"no effect, as allowed: {idle}", leads=True)
 
     def _mention_rejected_load(self) -> None:
         """Name the responses of a workload without any success, unless the verdict does."""
@@ -296,11 +299,11 @@ class ScenarioOutcome:
             return
         rejected = rejected_workloads(self.recorder.docket.record)
         described = [*rejected, *self.proof.descriptions()]
-        summary.remarks[:0] = [text for text in described if text not in summary.because]
+        self.recorder.docket.remark(*(e for e in described if e not in summary.because), leads=True)
 
     def fill_in(self) -> None:
         """Complete the summary with the run's duration, faults, workloads and nodes."""
-        summary = self.recorder.summary
+        docket, description = self.recorder.docket, self.recorder.description
         self.recorder.notes.turned_away = count_turned_away(self.oplog, self.phases, self.faults)
         self.recorder.notes.errors = count_errors(self.oplog, self.faults)
         if self.topology.world.real_time and not self.topology.key_suffix:
@@ -308,36 +311,40 @@ class ScenarioOutcome:
             from planc_runtime.engine.summary.leftover_data import began_with_data
 
             self.recorder.notes.began_with_data = began_with_data(self.oplog.history)
-        summary.remarks += self.recorder.notes.remarks
-        summary.errors = self.config.errors.ranked(self._settled_at)
-        summary.duration = self.phases.now()
-        summary.faults = [error.record for error in self.faults.all]
-        summary.killed_nodes = [e.display_name for e in self.topology.nodes() if e.had_forced_stop]
-        summary.exits = [each.summary() for each in self.exits.all]
+        docket.remark(*self.recorder.notes.remarks)
+        description.errors = self.config.errors.ranked(self._settled_at)
+        description.duration = self.phases.now()
+        description.faults = [error.record for error in self.faults.all]
+        description.killed_nodes = [
+            e.display_name for e in self.topology.nodes() if e.had_forced_stop
+        ]
+        description.exits = [each.summary() for each in self.exits.all]
         for workload in dict.fromkeys(self.phases.workloads):
-            summary.remarks += status_remarks(workload, self.oplog.history.operations)
-            summary.remarks += failed_commands(workload, self.oplog.history.operations)
+            docket.remark(*status_remarks(workload, self.oplog.history.operations))
+            docket.remark(*failed_commands(workload, self.oplog.history.operations))
         for answers in self.absent_keys.passed_over():
             self.recorder.docket.append(answers)
         for sessions in self.second_logins.rejected_sessions():
             self.recorder.docket.append(sessions)
         self.recorder.docket.append(self.recorder.notes.comparable())
-        self.summarize()
-        summary.remarks += self.second_logins.remarks(had_faults=bool(summary.faults))
+        docket.remark(*self.second_logins.remarks(had_faults=bool(description.faults)))
         if isinstance(self.topology.world, HasRemarks):
-            summary.remarks = list(dict.fromkeys((*summary.remarks, *self.topology.world.remarks)))
-        world, has_passed = self.topology.world, summary.verdict is ScenarioVerdict.PASSED
+            docket.remark(*self.topology.world.remarks)
+        world, has_passed = (
+            self.topology.world,
+            self.recorder.summary.verdict is ScenarioVerdict.PASSED,
+        )
         if not has_passed and isinstance(world, HasWeakerModes) and (weakness := world.weakness()):
-            summary.remarks.insert(0, weakness)
-        summary.not_executed = [
+            docket.remark(weakness, leads=True)
+        description.not_executed = [
             OmissionSummary(
                 line=str(self.config.line(entry.location)), text=entry.text, reason=entry.reason
             )
             for entry in self.recorder.pending.omitted()
         ]
         loads = [load for block in self.phases.blocks for load in block.loads]
-        summary.workloads = [_workload(load) for load in loads]
-        summary.nodes = [
+        description.workloads = [_workload(load) for load in loads]
+        description.nodes = [
             NodeSummary(
                 name=node.display_name,
                 service=node.service.name,
@@ -348,7 +355,10 @@ class ScenarioOutcome:
         ]
         if isinstance(world := self.topology.world, HasOtherLogs):
             logs = world.other_logs
-            summary.other_logs = [NodeSummary(name=e.name, log=f"logs/{e.path.name}") for e in logs]
+            description.other_logs = [
+                NodeSummary(name=e.name, log=f"logs/{e.path.name}") for e in logs
+            ]
+        self.summarize()
 
 
 def _workload(load: LoadStats) -> WorkloadSummary:

@@ -67,7 +67,7 @@ def _replay_run(folder: Path, stored: ScenarioSummary) -> FinishedRun:
         elif need := docket.examine(entry.number):
             raise ValueError(f"the record lacks the evidence `{need.kind}` for its history")
     summary = stored.model_copy(update={"other_run": None})
-    summarize(summary, docket, Accounts())
+    summarize(summary, docket, Accounts(context=stored.context))
     comparable = docket.record.all(Comparable)
     return FinishedRun(summary, RunNotes.of(comparable[-1]) if comparable else RunNotes())
 

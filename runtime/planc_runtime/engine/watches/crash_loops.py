@@ -35,7 +35,6 @@ class CrashLoops:
 
     async def check(self) -> None:
         """Watch recently restarted nodes until they stay up or loop, and record the outcome."""
-        summary = self.recorder.summary
         undecided = self.recorder.notes.ending is Ending.UNDECIDED
         nodes = [
             each
@@ -52,7 +51,7 @@ class CrashLoops:
                 line = str(locate_scenario(self.config.declaration))
                 self.recorder.docket.sight(Heading(line, NO_CRASH_LOOP.name, leads=True), restarts)
                 times = "once" if node.restarts.total == 1 else f"{node.restarts.total} times"
-                summary.remarks.append(
+                self.recorder.remark(
                     f"{node.display_name} was restarted automatically {times}; "
                     f"it last {restarts.last.description}"
                 )

@@ -8,26 +8,20 @@ from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.cross_service.remarks import Effect, partial_writes
+from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.history.verdict import FaultWindow
-from planc_runtime.results.summary import ScenarioSummary
 
 
 @dataclass(slots=True)
 class CrossServiceNotes:
-    summary: ScenarioSummary
+    recorder: Recorder
     rows: dict[Hashable, dict[Hashable, Sequence[Any]]] = field(default_factory=dict)
     """The rows that each query returned to each check, when it last had any."""
     _effects: dict[str, dict[Hashable, dict[Hashable, Effect]]] = field(default_factory=dict)
-    _remarks: dict[Hashable, str] = field(default_factory=dict)
 
     def remark(self, topic: Hashable, text: str) -> None:
         """Replace the scenario's remark on a topic, because a later check knows more."""
-        remarks = self.summary.remarks
-        if (earlier := self._remarks.get(topic)) in remarks:
-            remarks.remove(earlier)
-        self._remarks[topic] = text
-        if text:
-            remarks.append(text)
+        self.recorder.docket.revise_remark(str(topic), text)
 
     def add_effects(
         self, name: str, place: Hashable, effects: Iterable[Effect], faults: Sequence[FaultWindow]

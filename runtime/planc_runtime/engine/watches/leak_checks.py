@@ -121,7 +121,7 @@ class LeakChecks:
         # The statements after the loop need time too.
         reserve, rounds, most = self._time_left() / 2, count, count * LOOP_EXTENSION
         cut_short: dict[_Series, str] = {}
-        summary, name = self.recorder.summary, ""
+        name = ""
         planned = {series: len(series.samples) for series in own.values()}
         while rounds < most:
             growing = [e for e in own.values() if e.needs_samples(planned[e], most)]
@@ -139,7 +139,7 @@ class LeakChecks:
             yield rounds
             rounds += 1
         if rounds > count:
-            summary.remarks.append(
+            self.recorder.remark(
                 Routine(
                     f"`repeat {count} times` ran {rounds} times, to see whether {name} levels off"
                 )

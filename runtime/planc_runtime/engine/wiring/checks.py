@@ -104,7 +104,7 @@ def _cross_service_checks(
         evidence.sources,
         evidence.replicas,
         ReadPace(run.context.now, is_sparing=run.config.is_aimed),
-        CrossServiceNotes(run.recorder.summary),
+        CrossServiceNotes(run.recorder),
         dead_nodes(),
         is_hurried=run.config.strategy.is_hurried,
     )

@@ -89,7 +89,7 @@ def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Mon
         run.extender,
         run.observations,
     ).by_name()
-    aim = Aim(recorder.summary)
+    aim = Aim(recorder.remark)
     measures = cache(partial(_measure_values, run, scraper, gauges))
     readers |= aim.functions() | {"measure": lambda *given: measures().read(*given)}
     run.oplog.is_watched |= Feature.WATCHED_MEASURE in config.declaration.facts.features

@@ -46,7 +46,7 @@ def build_requests(run: RunState, monitoring: Monitoring) -> Requests:
     absent_keys = AbsentKeys(run.oplog, run.phases)
     callers = CallerHosts(topology, context, faults)
     fanout = Fanout(topology, context, run.recorder, callers)
-    default_cluster = DefaultCluster(config, topology, run.recorder.summary.remarks)
+    default_cluster = DefaultCluster(config, topology, run.recorder.remark)
     executor = CallExecutor(
         config,
         topology,

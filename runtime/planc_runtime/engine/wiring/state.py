@@ -50,8 +50,8 @@ def build_state(
     config: ScenarioConfig, summary: ScenarioSummary, world: World, notes: RunNotes | None
 ) -> RunState:
     events = EventLog(config.folder / "events.jsonl", world.now, config.options.progress)
-    summary.added = config.added
     recorder = Recorder(config, summary, events, notes)
+    recorder.description.added = config.added
     topology = Topology(world, has_earlier_data=config.fresh_keys)
     AMBIGUOUS_NAMES.set(topology.ambiguous_names)
     faults = ActiveFaults(topology, config.line, recorder.emit)

@@ -14,19 +14,19 @@ from planc_formats.optional.compose.secret_values import secret_values
 from planc_formats.optional.compose.stack import Stack
 from planc_host.platform_support import with_backend
 from planc_runtime.backends.catalog import traits_of
+from planc_runtime.engine.judge.docket import Docket
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.optional.compose.compose_lowering import dns_names, lower_service
 from planc_runtime.plan.compose_reference import ComposeReference
 from planc_runtime.plan.entities import Cluster
 from planc_runtime.results.known_secrets import SECRETS
-from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.phrases import first_few
 
 Stacks = dict[tuple[str, ...], Stack]
 
 
-def with_stacks(config: ScenarioConfig, summary: ScenarioSummary) -> ScenarioConfig:
+def with_stacks(config: ScenarioConfig, docket: Docket) -> ScenarioConfig:
     """Turn every Compose service of a run into an ordinary service, and note its secrets."""
     declaration, backend = config.declaration, config.options.backend
     if not traits_of(backend).compose:
@@ -43,8 +43,7 @@ def with_stacks(config: ScenarioConfig, summary: ScenarioSummary) -> ScenarioCon
         for cluster in declaration.clusters
     )
     for stack in stacks.values():
-        summary.remarks += _unset_variables(stack, config.root)
-        summary.remarks += _unused_files(stack, config.root)
+        docket.remark(*_unset_variables(stack, config.root), *_unused_files(stack, config.root))
     declaration = replace(declaration, clusters=clusters)
     return replace(config, declaration=declaration)
 

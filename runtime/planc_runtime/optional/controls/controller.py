@@ -215,7 +215,7 @@ class Controller(ControlHooks):
             await defect.finish()
             record = control_record(self._checks, summary.expectations, defect)
             if reason := record["idle"] or record["neutralized"]:
-                summary.remarks.append(
+                self._run.remark(
                     f"the control {defect.settings.name} may not have been applied: {reason}"
                 )
         write_atomically(self._run.folder / RECORD, json.dumps(record, indent=2) + "\n")

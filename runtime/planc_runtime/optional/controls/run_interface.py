@@ -29,6 +29,7 @@ class Run:
     folder: Path
     world: World
     summary: ScenarioSummary
+    remark: Callable[[str], None]
     history: History
     faults: ActiveFaults
     marks: Mapping[str, float]

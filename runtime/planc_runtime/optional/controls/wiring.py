@@ -44,6 +44,7 @@ def _build_controller(control: str | None, run: RunState, *, survey: bool) -> Co
         config.folder,
         run.world,
         run.recorder.summary,
+        run.recorder.remark,
         run.oplog.history,
         run.faults,
         phases.marks,

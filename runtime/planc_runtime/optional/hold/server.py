@@ -71,7 +71,7 @@ class HoldServer:
             await self._tunnel.close()
         if options.stays_up:
             # Coverage tells the lines that ran under faults from the others.
-            summary.faults = [each.record for each in self.runner.faults.all]
+            self.recorder.description.faults = [each.record for each in self.runner.faults.all]
 
     async def _serve(self, summary: ScenarioSummary) -> None:
         list(self.runner.take_problems())  # Those of the scenario are in its verdict.

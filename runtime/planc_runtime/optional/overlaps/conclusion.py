@@ -93,7 +93,7 @@ class Conclusion:
             location = known.location if known else _location_of(alarm)
             self.recorder.record_expectation(location, TEXT, self._verdict(alarm, known))
         if len(new := [alarm for alarm, known in findings if known is None]) == 1:
-            self.recorder.summary.replay = self._replay(new[0])
+            self.recorder.description.replay = self._replay(new[0])
 
     def observations(self) -> Observations:
         gaps = list(gaps_of(self.search))
@@ -151,7 +151,7 @@ class Conclusion:
                 data[DIFFERENCES] = [self._difference_data(*each) for each in differences]
                 data[OTHER_DOUBTS] = "; ".join([*gap_texts, *doubts])
             if len(differences) == len(reasons) == 1:
-                self.recorder.summary.replay = data[DIFFERENCES][0]["replay"]
+                self.recorder.description.replay = data[DIFFERENCES][0]["replay"]
             data["advisories"] = _with_evidence(advisories)
             verdict = Verdict(Result.INCONCLUSIVE, "; ".join(reasons), data=data, remarks=remarks)
         else:

@@ -57,7 +57,7 @@ class BlindPassCheck:
             if self.passes(execution):
                 return BlindPass(execution, f"against {stub}")
             if execution.status is None:
-                self.recorder.summary.remarks.append(
+                self.recorder.remark(
                     f"{self.command.suite.name} was still running after "
                     f"{execution.end - execution.start:.0f} s against {stub}, "
                     "so planc assumes that it retries and would fail"

@@ -36,7 +36,7 @@ async def open_suite(
         advice = f"use {with_backend('local')} or {with_backend('docker')}"
         what = f"run the command of the workload {suite.name}: {advice}"
         raise NotSupported(world.name, what)
-    command = SuiteCommand(suite, config, topology, context, recorder.summary.other_logs)
+    command = SuiteCommand(suite, config, topology, context, recorder.description.other_logs)
     world.host(command.host)
     topology.hosts[command.host] = None
     await faults.extend_to_new_hosts()

@@ -226,9 +226,7 @@ class SuiteRunner:
             if not (self.has_failed or overlaps_any(each.start, each.end, excused)):
                 self._judge(each, "without a fault, ", only_problems=True)
         if not self.has_failed and (miss := next(self._missed_faults(self.executions), None)):
-            self.recorder.summary.remarks.append(
-                f"only the recovery of {self.name} is judged, and {miss}"
-            )
+            self.recorder.remark(f"only the recovery of {self.name} is judged, and {miss}")
         if (failed := [each for each in self.executions if each.failed]) and not self.has_failed:
             total, failure = len(self.executions), failed[0].describe(failed[0].failed)
             self.recorder.docket.append(FailedExecutions(self.name, len(failed), total, failure))

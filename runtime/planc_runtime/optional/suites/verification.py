@@ -33,7 +33,7 @@ async def verify_passes(
             elif found := await runner.blind_pass_check.blind_pass():
                 blind[runner] = found
         except CannotStub as obstacle:
-            recorder.summary.remarks.append(
+            recorder.remark(
                 f"planc cannot tell whether {runner.name} connects by itself and could have "
                 f"failed, because no stub can replace {runner.cluster}: {obstacle}"
             )
@@ -50,7 +50,7 @@ async def verify_passes(
                 f"{runner.name} cannot fail, so it counts only as load for the other checks, and "
                 f"its recovery was not checked: {reason}"
             )
-            recorder.summary.remarks += {remark} - {*recorder.summary.remarks}
+            recorder.remark(remark)
             continue
         measured = f"the command cannot fail: {reason}; {_ADVICE}"
         verdict = found.execution.verdict(Result.INCONCLUSIVE, measured)
