@@ -1,4 +1,4 @@
-"""Checker for forbidden log lines, such as panics, data races and failed assertions.
+"""Search for forbidden log lines, such as panics, data races and failed assertions.
 
 A line's timestamp is the time at which the engine saw it, a few tenths of a second after it was
 written. An excepted window is therefore extended by one second: the effects of a fault are often
@@ -15,15 +15,11 @@ from typing import Any
 
 from planc_runtime.checkers.operation_formatting import seconds
 from planc_runtime.history.log_timestamps import LogSizes
-from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals
-from planc_runtime.interfaces.exchange import EXAMPLES
-from planc_vocabulary.phrases import plural
-from planc_vocabulary.result_kinds import PERIOD
 
 WINDOW_MARGIN = 1.0
 """The number of seconds by which an excepted window is extended."""
-_SHOWN = 20
+SHOWN = 20
 """The maximum number of lines in the evidence."""
 _MAX_LINE_BYTES = 20_000
 """The number of bytes of a line that are searched."""
@@ -67,25 +63,61 @@ class Line:
         return {"node": self.node, "line": self.number, "t": self.moment, "text": self.text}
 
 
-def no_line_matches(
+@dataclass(frozen=True, slots=True)
+class Lines:
+    """Some lines of the logs, of which only the first are kept."""
+
+    count: int = 0
+    first: tuple[Line, ...] = ()
+    nodes: tuple[str, ...] = ()
+
+    @classmethod
+    def of(cls, lines: Sequence[Line]) -> Lines:
+        return cls(len(lines), tuple(lines[:SHOWN]), tuple(dict.fromkeys(e.node for e in lines)))
+
+    @classmethod
+    def by_time(cls, lines: Sequence[Line]) -> Lines:
+        return cls.of(sorted(lines, key=lambda line: (line.moment is None, line.moment or 0.0)))
+
+
+@dataclass(frozen=True, slots=True)
+class Matches:
+    logs: int
+    searched: int = 0
+    """The number of lines."""
+    found: Lines = Lines()
+    undated: Lines = Lines()
+    """Those that match, but may be outside the window."""
+    errors: tuple[str, ...] = ()
+    """Why a log, or all of them, could not be searched."""
+
+
+@dataclass(frozen=True, slots=True)
+class Markers:
+    """The lines that say that a named state was reached."""
+
+    name: str
+    logs: int
+    found: Lines
+    outside_window: Lines
+    other_names: tuple[str, ...]
+    errors: tuple[str, ...]
+
+
+def find_matches(
     pattern: str,
     logs: Sequence[Log],
     *,
     ignoring_case: bool = False,
     window: Intervals | None = None,
     excepted: Sequence[Intervals] = (),
-    wanted: str = "",
-) -> Verdict:
-    """Check that no log line inside `window` and outside `excepted` matches a pattern.
-
-    Without a window, every line counts. An unreadable log makes the verdict inconclusive, unless
-    another log has a matching line.
-    """
+) -> Matches:
+    """Search the lines inside `window` and outside `excepted`. Without a window, all count."""
     try:
         matches = re.compile(pattern, re.IGNORECASE if ignoring_case else 0).search
     except (re.error, OverflowError, RecursionError) as error:
         reason = f"the pattern {pattern!r} is not a valid regular expression: {error}"
-        return Verdict(Result.INCONCLUSIVE, reason, wanted)
+        return Matches(len(logs), errors=(reason,))
     wider = [_extended(spans) for spans in excepted]
     found: list[Line] = []
     undated: list[Line] = []
@@ -101,44 +133,7 @@ def no_line_matches(
                         (found if known else undated).append(line.around(match.start()))
         except OSError as error:
             unread.append(f"the log of {log.node} could not be read: {error.strerror or error}")
-    unread += [f"this line has no timestamp: {line.shown}" for line in undated[:_SHOWN]]
-    return _verdict(found, unread, count, len(logs), wanted)
-
-
-def _verdict(
-    found: Sequence[Line], unread: Sequence[str], count: int, logs: int, wanted: str
-) -> Verdict:
-    from planc_runtime.checkers.log_traceback_parser import exception_name
-
-    scanned = f"{plural(count, 'line')} of {plural(logs, 'log')}"
-    if not found:
-        if unread:
-            return Verdict(Result.INCONCLUSIVE, unread[0], wanted, unread)
-        if not logs:
-            return Verdict(Result.INCONCLUSIVE, "there is no log to read", wanted)
-        if not count:
-            return Verdict(Result.PASSED, f"no line was written to {plural(logs, 'log')}", wanted)
-        return Verdict(Result.PASSED, f"none of {scanned} matches", wanted)
-    found = sorted(found, key=lambda line: (line.moment is None, line.moment or 0.0))
-    evidence = [line.shown for line in found[:_SHOWN]]
-    if len(found) > _SHOWN:
-        evidence.append(f"and {plural(len(found) - _SHOWN, 'more line')}, in the logs")
-    nodes = list(dict.fromkeys(line.node for line in found))
-    verb = "matches" if len(found) == 1 else "match"
-    text = f"{len(found):,} of {scanned} {verb}, on {', '.join(nodes)}; the first: {found[0].shown}"
-    data = {"count": len(found), "lines": [line.data() for line in found[:_SHOWN]]}
-    if found[0].moment is not None:
-        data[PERIOD] = [found[0].moment] * 2
-    symptom = exception_name([found[0].text])
-    return Verdict(
-        Result.FAILED,
-        text,
-        wanted,
-        [*evidence, *unread],
-        data,
-        symptom=symptom,
-        further=evidence[EXAMPLES:],
-    )
+    return Matches(len(logs), count, Lines.by_time(found), Lines.of(undated), tuple(unread))
 
 
 def lines_of(log: Log) -> Iterator[Line]:

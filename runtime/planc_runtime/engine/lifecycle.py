@@ -35,7 +35,6 @@ from planc_runtime.engine.summary.early_endings import is_scenario_error, record
 from planc_runtime.engine.summary.outcome import ScenarioOutcome
 from planc_runtime.engine.summary.recorded_tokens import recorded_tokens
 from planc_runtime.engine.usercode.dispatcher import UserCode
-from planc_runtime.engine.watches.crash_loops import CrashLoops
 from planc_runtime.errors import (
     Aborted,
     Inconclusive,
@@ -63,6 +62,7 @@ from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, is_judged
 if TYPE_CHECKING:
     from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
     from planc_runtime.engine.startup.mock_server import MockServers
+    from planc_runtime.engine.watches.crash_loops import CrashLoops
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,7 +84,7 @@ class Lifecycle:
     mocks: MockServers | None
     interpreter: Interpreter
     supervisor: RestartSupervisor
-    crash_loops: CrashLoops
+    crash_loops: Callable[[], CrashLoops]
     aborts: AbortMonitor
     missed_deadlines: MissedDeadlines
     recovery: Recovery
@@ -252,7 +252,8 @@ class Lifecycle:
         if completed and not self.recorder.has_ended_early:
             unreached = await self.recovery.check_at_end()
             self.reach.record(self.recovery.restarted_nodes.counts())
-        await self.crash_loops.check()
+        if any(each.service.restart.when != "no" for each in self.topology.nodes()):
+            await self.crash_loops().check()
         if isinstance(world := self.topology.world, HandsBack):
             from planc_runtime.engine.watches.hand_back_check import check_hand_back
 

@@ -2,9 +2,7 @@
 
 Each condition is evaluated again after every observation, and an invariant also whenever a node
 starts, ends or pauses. It is undecided if a node is down, there is no leader, or a node reports no
-status: `eventually` then keeps waiting, and `always` and `never` ignore the observation. The result
-is inconclusive if fewer than half of the observations decided the condition, if a node did not
-return (see `absences`), or if it refers to a role that no node ever had.
+status, and `eventually` then keeps waiting. The looks become a claim, for `judge/conditions.py`.
 """
 
 from __future__ import annotations
@@ -17,13 +15,18 @@ import math
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.target_node_resolver import failing_over
 from planc_runtime.engine.control_hooks import ControlHooks, InvariantCheck
-from planc_runtime.engine.monitor import condition_observation_coverage
+from planc_runtime.engine.judge.conditions import after_bound, ended_early, judge_condition
 from planc_runtime.engine.monitor.absences import Absences
+from planc_runtime.engine.monitor.condition_observation_coverage import (
+    describe_visibility,
+    unseen_role,
+    visible_times,
+)
 from planc_runtime.engine.monitor.condition_sampler import (
     Sample,
     is_plain,
@@ -35,10 +38,11 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.patience import PROMPT
+from planc_runtime.engine.record.claims import Awaited, Evidence, Extension, Look, Looked, Watched
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.engine.state.wait_extender import Evidence, Extension, WaitExtender
+from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.errors import (
     CannotRun,
     Inconclusive,
@@ -48,15 +52,16 @@ from planc_runtime.errors import (
     UserCodeFailed,
 )
 from planc_runtime.faults.statement_completion_tracker import lasted_enough
-from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.exchange import QuotingError, RequestFailed
 from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.call_results import per_node
 from planc_runtime.plan.expectations import judges_load
 from planc_runtime.plan.expr import Qualified, describe
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scope import Missing, WrongItems
 from planc_runtime.results.summary import PartSummary, Reason
-from planc_vocabulary.result_kinds import PERIOD, ROLE_READINGS, VIOLATED_AT, ResultKind
+from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 
 if TYPE_CHECKING:
@@ -65,11 +70,8 @@ if TYPE_CHECKING:
 _CALL_RETRY_INTERVAL = 0.1
 """Seconds between two attempts of a call."""
 _LONGEST_BACKOFF = 0.5
-_IMMEDIATE_THRESHOLD = 0.0005
-"""Waits shorter than this many seconds are reported as immediate."""
-EXTENDED_BY = "extended_by"
-"""The key in a verdict's data for the seconds that a busy host has added to its bound."""
 
+_Claim = TypeVar("_Claim", Looked, Awaited)
 OnMiss = Callable[[Sample], None] | None
 """Gets each attempt of a call that has not ended a wait."""
 
@@ -270,19 +272,32 @@ class Conditions:
             sample = await sample_condition(condition, self.context, self.observations, began)
         return sample
 
-    async def eventually(self, condition: Any, within: float) -> tuple[Verdict, Sample]:
-        """Check that a condition becomes true in time. Also return the last sample."""
-        began = self.context.now()
-        with failing_over(condition):
-            after, last, dead = await self.unless_in_vain(condition, within, began)
-            verdict = await self._verdict_of_wait(condition, within, began, after, last, dead)
-        return self.with_roles(verdict, condition, last), last
+    async def look(self, condition: Any) -> Looked:
+        """Evaluate a condition now, on each node that its calls name."""
+        found = await self.sample_now(per_node(condition))
+        return self._with_roles(
+            Looked(look_of(found), wanted=describe(condition)), condition, found
+        )
 
-    def with_roles(self, verdict: Verdict, condition: Any, last: Sample) -> Verdict:
-        """Add what the `role` lines read now to a verdict that is no pass."""
-        if verdict.result is Result.PASSED:
-            return verdict
-        return with_readings(verdict, self._role_readings(condition, last))
+    async def eventually(self, condition: Any, within: float) -> tuple[Awaited, Sample]:
+        """Wait for a condition. Also return the sample of its last look within the bound."""
+        began, extension = self.context.now(), None
+        with failing_over(condition):
+            after, in_time, dead = await self.unless_in_vain(condition, within, began)
+            last = in_time
+            if after is None and not dead:
+                extension, last = await self._extend(condition, within, began, last)
+        wanted = f"true within {within:g} s: {describe(condition)}"
+        claim = Awaited(within, look_of(last), after, dead, extension, wanted=wanted)
+        return self._with_roles(claim, condition, in_time), in_time
+
+    def _with_roles(self, claim: _Claim, condition: Any, last: Sample) -> _Claim:
+        if last.holds:
+            role = unseen_role(condition, last.roles, self.context, self.observations)
+            claim = replace(claim, unseen_role=role or "")
+        if judge_condition(claim).result is Result.PASSED:
+            return claim
+        return replace(claim, role_readings=tuple(self._role_readings(condition, last)))
 
     def _role_readings(self, condition: Any, last: Sample) -> list[str]:
         return role_readings(condition, last.roles, self.context, self.recorder)
@@ -290,52 +305,6 @@ class Conditions:
     def _explained(self, error: QuotingError, condition: Any, last: Sample) -> QuotingError:
         error.role_readings = self._role_readings(condition, last)
         return error
-
-    async def _verdict_of_wait(
-        self,
-        condition: Any,
-        within: float,
-        began: float,
-        after: float | None,
-        last: Sample,
-        dead: str,
-    ) -> Verdict:
-        wanted = f"true within {within:g} s: {describe(condition)}"
-        if after is not None and last.doubt:
-            return not_rejected(last, wanted)
-        if after is not None:
-            measured = (
-                f"true after {after:.3f} s" if after >= _IMMEDIATE_THRESHOLD else "true at once"
-            )
-            passed = Verdict(Result.PASSED, measured, wanted, (), {"value": after, "unit": "s"})
-            return require_seen_roles(
-                passed, condition, last.roles, self.context, self.observations
-            )
-        extension = None
-        if not dead:
-            extension, last = await self._extend(condition, within, began, last)
-        if last.is_type_error:
-            return type_error(last, wanted)
-        if last.unseen:
-            return unseen(last, wanted)
-        measured = f"not true after {within:g} s{_after_bound(extension)}"
-        if dead:
-            measured = f"not true within {within:g} s: {_ended_early(dead)}"
-        if last.condition_error:
-            measured += f": {last.condition_error}"
-        kind = ResultKind.CHECK if last.condition_error else ResultKind.MISSED_DEADLINE
-        failed = Verdict(
-            Result.FAILED, measured, wanted, evidence(last), kind=kind, examples=last.examples
-        )
-        if extension is None:
-            return failed
-        if extension.evidence is Evidence.WRONG:
-            return replace(failed, data={EXTENDED_BY: extension.elapsed - within})
-        # The bound is a promise, so a condition that held only later does not pass.
-        measured = f"inconclusive: {measured}, but {extension.cause}"
-        return replace(
-            failed, result=Result.INCONCLUSIVE, measured=measured, kind=ResultKind.OVERLOAD
-        )
 
     async def wait_until(self, condition: Any, within: float, on_miss: OnMiss = None) -> Sample:
         """Wait for a sample that meets a condition. Raises WaitTimedOut, or Inconclusive."""
@@ -380,11 +349,11 @@ class Conditions:
             raise
 
     async def stays(
-        self, condition: Any, seconds: float, cut: Callable[[Verdict], object] | None = None
-    ) -> Verdict:
+        self, condition: Any, seconds: float, cut: Callable[[Watched], object] | None = None
+    ) -> Watched:
         """Check that a condition holds from now on for a number of seconds.
 
-        `cut` receives the verdict if the enclosing block ends just before that time is over.
+        `cut` receives the claim if the enclosing block ends just before that time is over.
         """
         monitor = self.monitor(condition, True, None)
         wanted = f"true for {seconds:g} s: {describe(condition)}"
@@ -400,10 +369,9 @@ class Conditions:
         except asyncio.CancelledError:
             watched = self.context.now() - monitor.since
             if cut is not None and lasted_enough(watched, seconds):
-                verdict = monitor.verdict(wanted)
-                cut(replace(verdict, measured=f"{verdict.measured}; watched for {watched:.3f} s"))
+                cut(replace(monitor.claim(wanted), cut_after=watched))
             raise
-        return monitor.verdict(wanted)
+        return monitor.claim(wanted)
 
     def load_expired(self, last: Sample, seconds: float, since: float, dead: str) -> PlancError:
         """Return the error of a `run ... until`, whose wait cannot be extended without its load."""
@@ -440,12 +408,6 @@ class Conditions:
         return monitor
 
 
-def with_readings(verdict: Verdict, readings: Sequence[str]) -> Verdict:
-    if verdict.result is Result.PASSED or not readings:
-        return verdict
-    return replace(verdict, data={**verdict.data, ROLE_READINGS: list(readings)})
-
-
 def role_readings(
     condition: Any, roles: Iterable[tuple[str, str]], context: EvalContext, recorder: Recorder
 ) -> list[str]:
@@ -463,7 +425,7 @@ def not_in_time(last: Sample, seconds: float, extension: Extension | None) -> Qu
     if last.unseen:
         measured = f"the condition could not be evaluated within {seconds:g} s"
         return WaitUndecided(f"{measured}: {seen}", *last.quotes)
-    measured = f"the condition did not become true within {seconds:g} s{_after_bound(extension)}"
+    measured = f"the condition did not become true within {seconds:g} s{after_bound(extension)}"
     if extension is not None and extension.evidence is Evidence.SLOW:
         measured = f"inconclusive: {measured}, but {extension.cause}"
         return WaitOverloaded(f"{measured}: {seen}", *last.quotes)
@@ -471,7 +433,7 @@ def not_in_time(last: Sample, seconds: float, extension: Extension | None) -> Qu
 
 
 def _in_vain(last: Sample, seconds: float, dead: str) -> QuotingError:
-    return not_in_time(replace(last, seen=[*last.seen, _ended_early(dead)]), seconds, None)
+    return not_in_time(replace(last, seen=[*last.seen, ended_early(dead)]), seconds, None)
 
 
 def _evidence_of(sample: Sample, seconds: float) -> Evidence:
@@ -485,57 +447,17 @@ def _evidence_of(sample: Sample, seconds: float) -> Evidence:
     return Evidence.WRONG if has_data or seconds < PROMPT else Evidence.SLOW
 
 
-def _ended_early(dead: str) -> str:
-    return f"the wait ended early, because {dead}"
-
-
-def _after_bound(extension: Extension | None) -> str:
-    """Describe what was observed after the bound."""
-    if extension is None or extension.evidence is Evidence.SLOW:
-        return ""
-    if extension.evidence is Evidence.HOLDS:
-        return f" (only after {extension.elapsed:.1f} s)"
-    return f" (nor after {extension.elapsed:.1f} s, which allows for the busy host)"
-
-
-def unseen(last: Sample, wanted: str) -> Verdict:
-    """Return the verdict on a condition that depends on the state of unresponsive nodes."""
-    return Verdict(Result.INCONCLUSIVE, f"inconclusive: {last.unknowns[0]}", wanted, evidence(last))
-
-
-def type_error(last: Sample, wanted: str) -> Verdict:
-    """Return the verdict on a condition whose types are wrong in the plan or in the system."""
-    first, *rest = evidence(last)
-    return Verdict(Result.INCONCLUSIVE, first, wanted, rest, examples=last.examples)
-
-
-def not_rejected(last: Sample, wanted: str) -> Verdict:
-    """Return the verdict on a `fails` that holds although the service may have accepted it."""
-    return Verdict(
-        Result.INCONCLUSIVE,
-        last.doubt,
-        wanted,
-        last.seen,
-        kind=ResultKind.NOT_REJECTED,
-        examples=last.examples,
+def look_of(sample: Sample) -> Look:
+    return Look(
+        sample.holds,
+        tuple(sample.seen),
+        tuple(evidence(sample)),
+        sample.unknowns[0] if sample.unseen else "",
+        sample.condition_error,
+        sample.is_type_error,
+        sample.doubt,
+        sample.examples,
     )
-
-
-def require_seen_roles(
-    verdict: Verdict,
-    condition: Any,
-    roles: Iterable[tuple[str, str]],
-    context: EvalContext,
-    observations: Observations,
-) -> Verdict:
-    """Return the verdict, or inconclusive if the condition refers to a role that no node had."""
-    if (
-        reason := condition_observation_coverage.unseen_role(
-            condition, roles, context, observations
-        )
-    ) is None:
-        return verdict
-    return Verdict(Result.INCONCLUSIVE, f"inconclusive: {reason}", verdict.wanted, verdict.evidence)
 
 
 def evidence(last: Sample) -> list[str]:
@@ -677,7 +599,7 @@ class InvariantMonitor:
             self.roles_at_violation = self._role_readings(sample.roles)
             # A `stays` has no location here, and is recorded at once.
             if self.location is not None:
-                verdict = self.verdict()
+                verdict = judge_condition(self.claim())
                 self.recorder.announce(self.location, verdict.wanted, verdict.measured)
 
     async def finish(self) -> None:
@@ -720,53 +642,39 @@ class InvariantMonitor:
     def _role_readings(self, roles: Iterable[tuple[str, str]]) -> list[str]:
         return role_readings(self.condition, roles, self.context, self.recorder)
 
-    def verdict(self, wanted: str = "") -> Verdict:
-        verdict = self._verdict(wanted)
-        if verdict.result is Result.INCONCLUSIVE:
-            return with_readings(verdict, self._role_readings(self.roles))
-        return with_readings(verdict, self.roles_at_violation)
-
-    def _verdict(self, wanted: str) -> Verdict:
+    def claim(self, wanted: str = "") -> Watched:
+        """Return what the looks so far have seen."""
         keyword = "always" if self.wanted else "never"
-        wanted = wanted or f"{keyword} {describe(self.condition)}"
+        claim = Watched(
+            self.wanted,
+            self.samples,
+            self.unobserved,
+            look_of(self.violation) if self.violation else None,
+            self.violated_at,
+            look_of(self.mistyped) if self.mistyped else None,
+            tuple(self.unknown),
+            self.doubt,
+            self.absences.doubt,
+            next((each.doubt for each in self.qualified if each.doubt), ""),
+            wanted=wanted or f"{keyword} {describe(self.condition)}",
+            role_readings=tuple(self.roles_at_violation),
+        )
         if self.violation is not None:
-            violated = f"it {'did not hold' if self.wanted else 'held'} at {self.violated_at:.3f} s"
-            return Verdict(
-                Result.FAILED,
-                self.violation.condition_error or violated,
-                wanted,
-                self.violation.seen,
-                {PERIOD: [self.violated_at] * 2, VIOLATED_AT: self.violated_at},
-                examples=self.violation.examples,
-            )
-        if self.mistyped is not None:
-            return type_error(self.mistyped, wanted)
-        if self.doubt:
-            return Verdict(Result.INCONCLUSIVE, self.doubt, wanted)
-        if not self.samples:
-            return Verdict(
-                Result.INCONCLUSIVE, "the condition could never be evaluated", wanted, self.unknown
-            )
-        sample = condition_observation_coverage.visible_times(
-            self.condition, self.topology, self.context, self.observations, self.since
-        )
-        data = {"known": {name: round(share.of_time, 4) for name, share in sample.items()}}
-        count = f"{self.samples:,} observation{'s' if self.samples > 1 else ''}"
-        if self.samples < self.unobserved:
-            total = self.samples + self.unobserved
-            measured = f"the condition could be evaluated in only {count} of {total:,}"
-            return Verdict(Result.INCONCLUSIVE, measured, wanted, self.unknown, data)
-        if self.absences.doubt:
-            return Verdict(Result.INCONCLUSIVE, self.absences.doubt, wanted, (), data)
-        if doubt := next((each.doubt for each in self.qualified if each.doubt), ""):
-            return Verdict(Result.INCONCLUSIVE, doubt, wanted, (), data, ResultKind.OVERLOAD)
-        measured = f"true in all of {count}" if self.wanted else f"true in none of {count}"
-        measured = "; ".join(
-            filter(None, (measured, condition_observation_coverage.describe_visibility(sample)))
-        )
-        passed = Verdict(Result.PASSED, measured, wanted, (), data if sample else {})
-        return require_seen_roles(
-            passed, self.condition, self.roles, self.context, self.observations
+            return claim
+        if self.samples and self.mistyped is None:
+            claim = self._with_visibility(claim)
+        if judge_condition(claim).result is Result.PASSED:
+            return claim
+        return replace(claim, role_readings=tuple(self._role_readings(self.roles)))
+
+    def _with_visibility(self, claim: Watched) -> Watched:
+        condition, context, observations = self.condition, self.context, self.observations
+        times = visible_times(condition, self.topology, context, observations, self.since)
+        return replace(
+            claim,
+            known={name: round(share.of_time, 4) for name, share in times.items()},
+            visibility=describe_visibility(times),
+            unseen_role=unseen_role(condition, self.roles, context, observations) or "",
         )
 
     def record_verdict(self) -> None:
@@ -778,8 +686,8 @@ class InvariantMonitor:
             self.recorder.in_part(self.part),
             self.controls.check(self.location, InvariantCheck(self.condition)),
         ):
-            self.recorder.record_expectation(
-                self.location, f"{keyword} {describe(self.condition)}", self.verdict()
+            self.recorder.record_at_once(
+                self.location, f"{keyword} {describe(self.condition)}", self.claim()
             )
 
 

@@ -7,7 +7,9 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.checkers.log_patterns import Log, no_line_matches
+from planc_runtime.checkers.log_patterns import Log, find_matches
+from planc_runtime.engine.judge.logs import judge_matches
+from planc_runtime.engine.record.claims import SearchedLogs
 from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals
@@ -24,6 +26,10 @@ def log(folder: Path, node: str = "n1", lines: list[tuple[float, str]] = LINES) 
         noted.times.append(moment)
     path.write_bytes(data)
     return Log(node, path, noted)
+
+
+def no_line_matches(pattern: str, logs: list[Log], wanted: str = "", **options: Any) -> Verdict:
+    return judge_matches(SearchedLogs(wanted, find_matches(pattern, logs, **options)))
 
 
 def checked(folder: Path, pattern: str, **options: Any) -> Verdict:

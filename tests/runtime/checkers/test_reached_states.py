@@ -8,10 +8,18 @@ from typing import Any
 import pytest
 
 from planc_runtime.checkers.log_patterns import Log
-from planc_runtime.checkers.reached_log_markers import was_reached
+from planc_runtime.checkers.reached_log_markers import find_markers
+from planc_runtime.engine.judge.logs import judge_markers
+from planc_runtime.engine.record.claims import SearchedMarkers
 from planc_runtime.history.log_timestamps import LogSizes
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals
+
+
+def was_reached(
+    name: str, logs: list[Log], faults: int = 0, wanted: str = "", **options: Any
+) -> Verdict:
+    return judge_markers(SearchedMarkers(wanted, find_markers(name, logs, **options), faults))
 
 
 def checked(folder: Path, text: str, name: str = "two leaders", **options: Any) -> Verdict:

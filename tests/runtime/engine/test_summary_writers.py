@@ -26,7 +26,7 @@ def writes(source: str) -> Iterator[str]:
                 target = ast.unparse(method)
             case _:
                 continue
-        if {"summary", "_summary"} & {*target.split(".")[:-1]}:
+        if {"summary", "_summary"} & {*target.partition("[")[0].split(".")[:-1]}:
             yield target
 
 

@@ -9,21 +9,28 @@ from dataclasses import replace
 from typing import Any
 
 from planc_runtime.engine.judge.combinators import OPPOSITE, best, negated, worst
+from planc_runtime.engine.judge.conditions import judge_condition
 from planc_runtime.engine.judge.durability import DurabilityCheck
 from planc_runtime.engine.judge.exposure import exposed
 from planc_runtime.engine.judge.fault_evidence import with_unserved_faults
 from planc_runtime.engine.judge.needs import Lacking, Need
 from planc_runtime.engine.judge.properties import LOST, PropertyCheck
-from planc_runtime.engine.judge.selection import shared_history
+from planc_runtime.engine.judge.selection import shared_history, unless_silent
 from planc_runtime.engine.record.claims import (
+    Awaited,
     Claim,
     Compound,
     Durability,
+    InWindow,
     Limit,
+    Looked,
     NoGrowth,
     NoRegression,
+    Observed,
     Property,
+    SearchedLogs,
     Seen,
+    Watched,
 )
 from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history.verdict import Result, Verdict
@@ -44,10 +51,24 @@ def judge(claim: Claim, record: RunRecord, earlier: Verdict | None = None) -> Ve
         return lacking.need
 
 
+def judge_observed(claim: Observed) -> Verdict:
+    """Return the verdict on a claim that contains all its evidence."""
+    if isinstance(claim, Seen):
+        return claim.verdict
+    if isinstance(claim, Looked | Awaited | Watched):
+        return judge_condition(claim)
+    from planc_runtime.engine.judge.logs import judge_markers, judge_matches
+
+    return judge_matches(claim) if isinstance(claim, SearchedLogs) else judge_markers(claim)
+
+
 def _verdict(claim: Claim, record: RunRecord) -> Verdict:
+    if isinstance(claim, Observed):
+        return judge_observed(claim)
     match claim:
-        case Seen():
-            return claim.verdict
+        case InWindow(observed, window):
+            verdict = judge_observed(observed)
+            return unless_silent(verdict, record.history, window, record.whole_run())
         case Property() | Durability():
             return _of_history(claim, record, gathers=True, measures_power=True)
         # The other rules are imported late, because many scenarios need none of them.

@@ -11,7 +11,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from planc_runtime.engine.judge.dispatch import judge
+from planc_runtime.engine.judge.dispatch import judge, judge_observed
 from planc_runtime.engine.judge.exemptions import exemption
 from planc_runtime.engine.judge.findings import Finding
 from planc_runtime.engine.judge.idle_faults import unread_clocks
@@ -21,6 +21,7 @@ from planc_runtime.engine.record.claims import (
     Durability,
     Heading,
     NoRegression,
+    Observed,
     Property,
     Seen,
     leaves,
@@ -105,13 +106,13 @@ class Docket:
         match entry:
             case Stated(number, heading, claim, at):
                 self._stated[number] = entry
-                if isinstance(claim, Seen):
-                    self._findings[number] = Finding(number, heading, claim.verdict, at)
+                if isinstance(claim, Observed):
+                    self._findings[number] = Finding(number, heading, judge_observed(claim), at)
             case Sighted(number, heading, sighting, at):
                 if verdict := _judge_sighting(sighting):
                     self._findings[number] = Finding(number, heading, verdict, at)
             case SeenAgain():
-                self._refute([entry.number], lambda _: entry.verdict, entry.at)
+                self._refute([entry.number], lambda _: judge_observed(entry.claim), entry.at)
             case Premature():
                 self._refute(entry.numbers, partial(_too_early, entry), entry.at)
             case Withdrawn():

@@ -20,7 +20,7 @@ from planc_runtime.engine.loads.flow_expectations import (
 )
 from planc_runtime.engine.loads.rival_flows import disturbed_flows
 from planc_runtime.engine.overload.detector import OverloadMonitor
-from planc_runtime.engine.record.claims import Strength
+from planc_runtime.engine.record.claims import Seen, Strength
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.fault_periods import fault_periods
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -106,7 +106,7 @@ class FlowJudge:
         number = recorder.record_expectation(location, verdict.wanted, verdict, concern).number
 
         def look_again() -> None:
-            recorder.see_again(number, location, self._unless_busy(judge(self._was_limited)))
+            recorder.see_again(number, location, Seen(self._unless_busy(judge(self._was_limited))))
 
         takes_measures = self.config.run is not Run.STRESS and self.config.strategy.defect is None
         if takes_measures and any(each.name == LIMITED_ERRORS.name for each in verdict.excuses):

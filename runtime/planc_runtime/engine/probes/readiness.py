@@ -22,9 +22,10 @@ from planc_runtime.engine.nodes.template_rendering import number, render_templat
 from planc_runtime.engine.nodes.topology import OBSERVER
 from planc_runtime.engine.probes.node_commands import NodeCommands, probe_fields
 from planc_runtime.engine.probes.status import StatusProbe
+from planc_runtime.engine.record.claims import Evidence
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.engine.state.wait_extender import Evidence, WaitExtender
+from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, StartTimedOut, StepFailed
 from planc_runtime.interfaces.backend import ReportsListeners, World

@@ -8,14 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from enum import Enum
+from enum import Enum, auto
 from math import inf
 from typing import Any, Literal
 
+from planc_runtime.checkers.log_patterns import Markers, Matches
 from planc_runtime.engine.record.facts import ClientFacts, Progress
 from planc_runtime.history.scraped_metric import ScrapedMetric
 from planc_runtime.history.verdict import Concern, Verdict
 from planc_runtime.history.windows import Window
+from planc_runtime.interfaces.exchange import Exchange
 
 CLAIMS_OUTAGE = "claims_outage"
 """The data key of a measure that would have failed if the system had recovered."""
@@ -51,9 +53,131 @@ class Heading:
 
 @dataclass(frozen=True, slots=True)
 class Seen:
-    """What a line has found by looking at the running system, which cannot be asked again."""
+    """The finished verdict of a check that decides by itself, such as a test command."""
 
     verdict: Verdict
+
+
+@dataclass(frozen=True, slots=True)
+class Look:
+    """One evaluation of a condition. `Sample` describes the fields that both have."""
+
+    holds: bool | None
+    seen: tuple[str, ...] = ()
+    evidence: tuple[str, ...] = ()
+    unseen: str = ""
+    """What is unknown, if nodes that never reported their state leave the condition undecided."""
+    condition_error: str = ""
+    is_type_error: bool = False
+    doubt: str = ""
+    examples: Sequence[Exchange] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Condition:
+    wanted: str
+    unseen_role: str = ""
+    """Names a role in the condition that no node was ever seen in."""
+    role_readings: tuple[str, ...] = ()
+    """What the `role` lines have read. Only a result that is no pass needs them."""
+
+
+@dataclass(frozen=True, slots=True)
+class Looked(Condition):
+    """`expect CONDITION`."""
+
+    look: Look
+
+
+class Evidence(Enum):
+    """What an attempt has shown."""
+
+    HOLDS = auto()
+    WRONG = auto()
+    """A prompt wrong answer, or data that is missing."""
+    SLOW = auto()
+    """Nothing that a lack of CPU time could not explain, such as a timeout."""
+
+
+@dataclass(frozen=True, slots=True)
+class Extension:
+    """The result of an extended wait."""
+
+    evidence: Evidence
+    elapsed: float
+    """The seconds since the wait began, including its bound."""
+    cause: str
+    """How busy the host was, as a clause."""
+
+
+@dataclass(frozen=True, slots=True)
+class Awaited(Condition):
+    """`eventually`, with the look that has ended its wait."""
+
+    within: float
+    last: Look
+    true_after: float | None
+    dead_nodes: str = ""
+    """Why the wait has ended early."""
+    extension: Extension | None = None
+    incident: str = ""
+    """The latest of many, for all of which the plan has one line."""
+    turned_after: float | None = None
+    """The seconds after which it was no longer true, so that this is its second wait."""
+    watched: float | None = None
+    """The seconds from the start of the line until it was last seen true."""
+
+
+@dataclass(frozen=True, slots=True)
+class Watched(Condition):
+    """`always`, `never` or `stays`."""
+
+    must_hold: bool
+    decided: int
+    """The number of looks in which it was true or false."""
+    unobserved: int = 0
+    violation: Look | None = None
+    violated_at: float = 0.0
+    mistyped: Look | None = None
+    unknown: tuple[str, ...] = ()
+    """The evidence of the last look that was undecided."""
+    measure_doubt: str = ""
+    absence_doubt: str = ""
+    overload_doubt: str = ""
+    known: dict[str, float] | None = None
+    """The share of the time for which the state of each node was known."""
+    visibility: str = ""
+    cut_after: float | None = None
+    """The seconds after which the end of its block has ended the watch."""
+
+
+@dataclass(frozen=True, slots=True)
+class SearchedLogs:
+    """`no log line matches`."""
+
+    wanted: str
+    matches: Matches
+
+
+@dataclass(frozen=True, slots=True)
+class SearchedMarkers:
+    """`reached`."""
+
+    wanted: str
+    markers: Markers
+    faults: int
+
+
+Observed = Seen | Looked | Awaited | Watched | SearchedLogs | SearchedMarkers
+"""The claims that contain all their evidence, because the moment of their line does not return."""
+
+
+@dataclass(frozen=True, slots=True)
+class InWindow:
+    """A condition on a window of the run, which says nothing if that window had no answers."""
+
+    observed: Observed
+    window: Window
 
 
 @dataclass(frozen=True, slots=True)
@@ -204,7 +328,7 @@ class Compound:
     parts: tuple[Claim, ...]
 
 
-Claim = Seen | Property | Durability | Limit | NoRegression | NoGrowth | Compound
+Claim = Observed | InWindow | Property | Durability | Limit | NoRegression | NoGrowth | Compound
 
 
 def leaves(claim: Claim) -> Iterator[Claim]:

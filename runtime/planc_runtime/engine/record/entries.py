@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from planc_runtime.engine.overload.cpu_waits import Period
-from planc_runtime.engine.record.claims import Claim, Heading, Strength
+from planc_runtime.engine.record.claims import Claim, Heading, Observed, Strength
 from planc_runtime.engine.record.facts import Fact
 from planc_runtime.engine.record.recovery import Unchecked, Unserved
 from planc_runtime.history.operation import Operation
@@ -190,7 +190,7 @@ class SeenAgain:
     """What a later look has found against a claim that had passed."""
 
     number: int
-    verdict: Verdict
+    claim: Observed
     at: float
 
 
@@ -228,7 +228,7 @@ class Doubted:
 
 @dataclass(frozen=True, slots=True)
 class Spared:
-    """An excuse of what has no result: of a wait, or of a check that planc adds."""
+    """An excuse that the judge has applied to a measure within an expression."""
 
     excuse: Excused
 

@@ -16,6 +16,7 @@ from typing import Any, get_args
 from pydantic import BaseModel, TypeAdapter
 
 from planc_runtime.engine.record import facts
+from planc_runtime.engine.record.claims import Look
 from planc_runtime.engine.record.entries import Entry
 from planc_runtime.engine.record.facts import Fact
 from planc_runtime.engine.record.run_record import RunRecord
@@ -27,8 +28,11 @@ from planc_runtime.results.redaction import RECORD
 from planc_vocabulary.format_versions import RUN_RECORD, require_known
 
 _OPERATION = "row-of-history"
-_ACCOUNT = frozenset({"evidence", "examples", "further", "witness", "remarks"})
-"""The fields of a verdict that only tell its story, which the summary has."""
+_ACCOUNTS: dict[type, set[str]] = {
+    Verdict: {"evidence", "examples", "further", "witness", "remarks"},
+    Look: {"examples"},
+}
+"""The fields that only tell the story of a result, which the summary has."""
 
 
 def write_record(record: RunRecord, folder: Path) -> None:
@@ -100,5 +104,5 @@ def _plain(value: Any) -> Any:
             return _plain(dict(value))
     if not is_dataclass(value):
         return plain_value(value)
-    omitted = _ACCOUNT if isinstance(value, Verdict) else ()
+    omitted = _ACCOUNTS.get(type(value), ())
     return {e.name: _plain(getattr(value, e.name)) for e in fields(value) if e.name not in omitted}

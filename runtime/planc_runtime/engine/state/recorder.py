@@ -14,14 +14,15 @@ from typing import Any
 
 from planc_runtime.backend_support.seat import Seat
 from planc_runtime.backends.catalog import traits_of
+from planc_runtime.engine.judge.dispatch import judge_observed
 from planc_runtime.engine.judge.docket import Docket
 from planc_runtime.engine.judge.findings import Finding
-from planc_runtime.engine.record.claims import Claim, Heading, Seen, Strength
-from planc_runtime.engine.record.entries import Doubted, SeenAgain, Spared, Stated
+from planc_runtime.engine.record.claims import Claim, Heading, Observed, Seen, Strength
+from planc_runtime.engine.record.entries import Doubted, SeenAgain, Stated
 from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.engine.state.notifier import Notifier
-from planc_runtime.engine.state.run_notes import UNMEASURED, RunNotes
+from planc_runtime.engine.state.run_notes import UNMEASURED, Accounts, Description, RunNotes
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.location import MarkedLocation, SourceLocation
@@ -35,7 +36,6 @@ from planc_runtime.results.summary import (
     ScenarioSummary,
 )
 from planc_runtime.session_request import ANY_CHECK
-from planc_vocabulary.excuses import Excused
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 
@@ -279,7 +279,7 @@ class Recorder:
     ) -> Finding:
         """State a claim that contains all its evidence, and return its result."""
         number = self.state(location, text, claim, concern, is_block=is_block)
-        if not isinstance(claim, Seen):
+        if not isinstance(claim, Observed):
             self.docket.record.note(replace(self.docket.record.progress, now=self._events.now()))
             self.docket.examine(number)
         return self.publish(number, location)
@@ -293,7 +293,7 @@ class Recorder:
         *,
         is_block: bool = False,
     ) -> Finding:
-        """Record what a line has found by looking at the running system."""
+        """Record the verdict of a check that decides by itself."""
         return self.record_at_once(location, text, Seen(verdict), concern, is_block=is_block)
 
     def record_implicit(
@@ -308,10 +308,10 @@ class Recorder:
         number = self._state(str(line), text, Seen(verdict), concern, location)
         return self.publish(number, location)
 
-    def see_again(self, number: int, location: SourceLocation | None, verdict: Verdict) -> None:
+    def see_again(self, number: int, location: SourceLocation | None, claim: Observed) -> None:
         """Record what a later look has found against a line that has passed."""
-        if self.has_passed(number) and verdict.result is not Result.PASSED:
-            self.docket.append(SeenAgain(number, verdict, self._events.now()))
+        if self.has_passed(number) and judge_observed(claim).result is not Result.PASSED:
+            self.docket.append(SeenAgain(number, claim, self._events.now()))
             self.publish(number, location)
 
     def has_passed(self, number: int) -> bool:
@@ -322,11 +322,6 @@ class Recorder:
     def doubt(self, reason: Reason) -> None:
         """Record something besides a claim that keeps the run from passing."""
         self.docket.append(Doubted(reason))
-
-    def excuse(self, excused: Excused) -> None:
-        """Record the excuse of something that has no result."""
-        if excused not in self.docket.excuses:
-            self.docket.append(Spared(excused))
 
     @property
     def is_scenario_marked(self) -> bool:

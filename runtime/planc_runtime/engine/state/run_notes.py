@@ -25,6 +25,7 @@ from planc_runtime.results.summary import (
     WorkloadSummary,
 )
 from planc_runtime.results.verdict_rule import Ending
+from planc_vocabulary.additions import Added
 from planc_vocabulary.result_kinds import Excused
 
 UNMEASURED = "its measures were not judged, because the scenario had only its stress run"
@@ -60,7 +61,7 @@ class Description:
     faults: list[FaultSummary] = field(default_factory=list)
     idle_faults: list[StatementSummary] = field(default_factory=list)
     workloads: list[WorkloadSummary] = field(default_factory=list)
-    added: Mapping[str, int] = field(default_factory=dict)
+    added: Mapping[Added, int] = field(default_factory=dict)
     reach: list[Reached] = field(default_factory=list)
     errors: list[Exchange] = field(default_factory=list)
     nodes: list[NodeSummary] = field(default_factory=list)

@@ -10,10 +10,10 @@ import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
-from enum import Enum, auto
 
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.overload.patience import PROMPT, Patience
+from planc_runtime.engine.record.claims import Evidence, Extension
 from planc_runtime.engine.record.entries import LateWait
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
@@ -22,27 +22,6 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 
 _LAST_ATTEMPT = 30.0
 """Seconds for the attempt that is in flight when the longest extension ends."""
-
-
-class Evidence(Enum):
-    """What an attempt has shown."""
-
-    HOLDS = auto()
-    WRONG = auto()
-    """A prompt wrong answer, or data that is missing."""
-    SLOW = auto()
-    """Nothing that a lack of CPU time could not explain, such as a timeout."""
-
-
-@dataclass(frozen=True, slots=True)
-class Extension:
-    """The result of an extended wait."""
-
-    evidence: Evidence
-    elapsed: float
-    """The seconds since the wait began, including its bound."""
-    cause: str
-    """How busy the host was, as a clause."""
 
 
 @dataclass(frozen=True, slots=True)

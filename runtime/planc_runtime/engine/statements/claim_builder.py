@@ -13,11 +13,12 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.clients.sent_operations import is_api
 from planc_runtime.engine.judge.combinators import worst
-from planc_runtime.engine.monitor.condition_sampler import Sample
 from planc_runtime.engine.record.claims import (
     Claim,
     Compound,
     Durability,
+    InWindow,
+    Observed,
     Property,
     Seen,
     WorkloadName,
@@ -31,16 +32,10 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
 from planc_runtime.engine.temporal_condition_evaluator import (
     Conditions,
-    evidence,
-    not_rejected,
-    require_seen_roles,
-    type_error,
-    unseen,
 )
 from planc_runtime.engine.watches.log_checks import LogChecks
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
-from planc_runtime.plan.call_results import per_node
 from planc_runtime.plan.compound_expr import Both, Either, Negate
 from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_runtime.plan.entities import Client, Workload
@@ -115,10 +110,10 @@ class ClaimBuilder:
         if has_measure(expectation):
             token = STEP_NAMES.set({**STEP_NAMES.get(), LINE_WINDOW: window})
             try:
-                return Seen(await self._condition(expectation))
+                return await self.conditions.look(expectation)
             finally:
                 STEP_NAMES.reset(token)
-        return Seen(await self._look(expectation, window))
+        return await self._look(expectation, window)
 
     def _number(self) -> int:
         return self.recorder.docket.new_number()
@@ -142,17 +137,17 @@ class ClaimBuilder:
             tuple(client_facts(each) for each in clients if each.lease is not None),
         )
 
-    async def _look(self, expectation: Any, window: Window | None) -> Verdict:
+    async def _look(self, expectation: Any, window: Window | None) -> Observed | InWindow:
         match expectation:
             case Appears() | Agrees():
-                return await self.cross_service_checks().check(expectation)
+                return Seen(await self.cross_service_checks().check(expectation))
             case IllegalRefused():
-                return self._illegal()
+                return Seen(self._illegal())
             case NoLogLine():
                 return self.log_checks.no_log_line(expectation, window)
             case Reached():
                 return self.log_checks.reached(expectation, window)
-        check_now = partial(self._condition, expectation)
+        check_now = partial(self.conditions.look, expectation)
         if window is None:
             return await check_now()
         from planc_runtime.engine.watches.windowed_conditions import condition_in_window
@@ -166,29 +161,6 @@ class ClaimBuilder:
             wanted = "every illegal transition is refused"
             return Verdict(Result.INCONCLUSIVE, "nothing was explored", wanted)
         return worst(*(found.illegal_verdict() for found in self.explorer.explorations))
-
-    async def _condition(self, expectation: Any) -> Verdict:
-        found = await self.conditions.sample_now(per_node(expectation))
-        return self.conditions.with_roles(self._verdict_on(expectation, found), expectation, found)
-
-    def _verdict_on(self, expectation: Any, found: Sample) -> Verdict:
-        wanted = describe(expectation)
-        if found.unseen:
-            return unseen(found, wanted)
-        if found.is_type_error:
-            return type_error(found, wanted)
-        if found.holds is None:
-            first, *rest = evidence(found) or ["it could not be evaluated"]
-            return Verdict(Result.FAILED, first, wanted, rest, examples=found.examples)
-        if found.holds and found.doubt:
-            return not_rejected(found, wanted)
-        if found.holds:
-            passed = Verdict(Result.PASSED, "; ".join(found.seen), wanted)
-            return require_seen_roles(
-                passed, expectation, found.roles, self.context, self.observations
-            )
-        measured_text = "; ".join(found.seen) or "it does not hold"
-        return Verdict(Result.FAILED, measured_text, wanted, examples=found.examples)
 
 
 def needs_checker(thing: Any) -> bool:

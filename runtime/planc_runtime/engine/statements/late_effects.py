@@ -15,6 +15,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from planc_runtime.engine.clients.sent_operations import is_read
+from planc_runtime.engine.judge.conditions import judge_condition
 from planc_runtime.engine.monitor.condition_sampler import (
     Sample,
     is_plain,
@@ -22,11 +23,12 @@ from planc_runtime.engine.monitor.condition_sampler import (
     sample_without_requests,
 )
 from planc_runtime.engine.nodes.node import ClusterNode, NodeMoment
+from planc_runtime.engine.record.claims import Awaited
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.history.verdict import Result
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.location import SourceLocation
@@ -40,7 +42,6 @@ _SILENT, _SILENT_WATCH = PARTITIONS | FREEZING | {"cut_silently"}, 10.0
 _GAP = 0.1
 _AWAITED_ROUNDS = 3
 """The rounds of a loop that wait for their watch, so that a long loop stays fast."""
-_ADVICE = "if this state is meant to pass, await it with `wait until`"
 
 
 class _BeforeFault(NamedTuple):
@@ -78,16 +79,16 @@ class LateEffects:
         location: SourceLocation | None,
         condition: Any,
         within: float,
-        record_later: Callable[[Verdict], object],
+        record_later: Callable[[Awaited], object],
         *,
         may_wait: bool,
-    ) -> Verdict:
-        """Return the verdict. Where waiting would shift a timeline, a failure comes later."""
+    ) -> Awaited:
+        """Return the claim. Where waiting would shift a timeline, a failure comes later."""
         began = self.phases.now()
-        verdict, last = await self.conditions.eventually(condition, within)
-        if verdict.result is not Result.PASSED or not self._has_shown_nothing(condition, last):
+        claim, last = await self.conditions.eventually(condition, within)
+        if not _passes(claim) or not self._has_shown_nothing(condition, last):
             self.note_calls_in(condition)
-            return verdict
+            return claim
         end = min(began + within, self._recent[-1].at + self._seconds)
         watch = _Watch(
             self.conditions, condition, within, began, end, self._is_unchanged(condition)
@@ -95,14 +96,14 @@ class LateEffects:
         self._rounds[location] += 1
         if may_wait and self._rounds[location] <= _AWAITED_ROUNDS:
             with self.time_limit.suspended():
-                return await watch.verdict_after(verdict)
+                return await watch.claim_after(claim)
 
         async def watch_meanwhile() -> None:
-            if (later := await watch.verdict_after(verdict)).result is not Result.PASSED:
+            if not _passes(later := await watch.claim_after(claim)):
                 record_later(later)
 
         self._background.append(asyncio.create_task(watch_meanwhile()))
-        return verdict
+        return claim
 
     async def finish(self) -> None:
         """Wait for the watches that the body has left open."""
@@ -166,7 +167,7 @@ class _Watch(NamedTuple):
     end: float
     is_undisturbed: Callable[[], bool]
 
-    async def verdict_after(self, first: Verdict) -> Verdict:
+    async def claim_after(self, first: Awaited) -> Awaited:
         now = self.conditions.context.now
         while now() + _GAP <= self.end:
             await asyncio.sleep(_GAP)
@@ -174,17 +175,16 @@ class _Watch(NamedTuple):
                 break
             if (sample := await self._sample()).holds:
                 continue
-            turned = f"true at first, but no longer after {now() - self.began:.1f} s, and then"
+            turned_after = now() - self.began
             again, last = await self.conditions.eventually(self.condition, self.within)
-            again = replace(again, measured=f"{turned} {again.measured}")
+            again = replace(again, turned_after=turned_after)
             if not self.is_undisturbed():
                 break
-            if again.result is not Result.PASSED:
-                return replace(again, evidence=[*again.evidence, _ADVICE])
+            if not _passes(again):
+                return again
             if sample.holds is False or last.follows_false:
-                return replace(again, data={**again.data, "value": now() - self.began})
-        watched = now() - self.began
-        return replace(first, measured=f"{first.measured}, and still after {watched:.1f} s")
+                return replace(again, watched=now() - self.began)
+        return replace(first, watched=now() - self.began)
 
     async def _sample(self) -> Sample:
         conditions, condition = self.conditions, self.condition
@@ -193,6 +193,10 @@ class _Watch(NamedTuple):
         quiet = True if is_plain(condition) else None
         context, observations = conditions.context, conditions.observations
         return await sample_condition(condition, context, observations, self.began, quiet)
+
+
+def _passes(claim: Awaited) -> bool:
+    return judge_condition(claim).result is Result.PASSED
 
 
 def only_reads_data(step: Step) -> bool:

@@ -13,13 +13,14 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.backends.catalog import traits_of
+from planc_runtime.engine.judge.conditions import EXTENDED_BY
 from planc_runtime.engine.judge.findings import Finding
 from planc_runtime.engine.monitor.condition_sampler import is_plain
 from planc_runtime.engine.record.entries import Aftermath
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.statements.known_symptoms import KnownSymptoms
 from planc_runtime.engine.strategy import LONGEST_OVERTIME
-from planc_runtime.engine.temporal_condition_evaluator import EXTENDED_BY, Conditions
+from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.errors import PlancError
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.fault_evidence import InjectionStatus

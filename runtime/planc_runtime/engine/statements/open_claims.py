@@ -18,7 +18,7 @@ from planc_runtime.engine.evidence.gatherer import Gatherer
 from planc_runtime.engine.judge.dispatch import is_of_final_state, judge, on_violation
 from planc_runtime.engine.judge.findings import Finding
 from planc_runtime.engine.judge.needs import Need
-from planc_runtime.engine.record.claims import Claim, Durability, Property, Seen, leaves
+from planc_runtime.engine.record.claims import Claim, Durability, Observed, Property, leaves
 from planc_runtime.engine.record.entries import Uncovered, Withdrawn
 from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.engine.state.clerk import Clerk
@@ -47,7 +47,7 @@ class _Open:
 class _OpenLogCheck:
     number: int
     location: SourceLocation | None
-    repeat: Callable[[], Awaitable[Verdict]]
+    repeat: Callable[[], Awaitable[Observed]]
     judged: tuple[int, int]
     """The state of the final reads when it last read the logs."""
 
@@ -67,7 +67,7 @@ class OpenClaims:
 
     async def examine(self, number: int, location: SourceLocation | None, claim: Claim) -> Finding:
         """Gather what the judge needs for a claim that has been stated, and return its result."""
-        if not isinstance(claim, Seen):
+        if not isinstance(claim, Observed):
             await self._hear(number, location, claim)
         if isinstance(claim, Property | Durability):
             length, at_steps = len(self.clerk.oplog.history), len(self.clerk.faults.at_steps())
@@ -128,7 +128,10 @@ class OpenClaims:
     # --- later examinations ---
 
     def add_log_check(
-        self, number: int, location: SourceLocation | None, repeat: Callable[[], Awaitable[Verdict]]
+        self,
+        number: int,
+        location: SourceLocation | None,
+        repeat: Callable[[], Awaitable[Observed]],
     ) -> None:
         """Keep open a check of the logs that has just passed."""
         self._log_checks.append(_OpenLogCheck(number, location, repeat, self._reads()))
@@ -208,7 +211,7 @@ class OpenClaims:
             raise
 
     def _record_for(self, claim: Claim) -> RunRecord:
-        if not isinstance(claim, Seen):
+        if not isinstance(claim, Observed):
             self.clerk.note_nodes()
             self.clerk.current()
         return self.recorder.docket.record

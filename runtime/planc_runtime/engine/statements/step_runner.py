@@ -21,7 +21,15 @@ from planc_runtime.engine.judge.findings import Finding
 from planc_runtime.engine.loads.operation_proof import OperationProof
 from planc_runtime.engine.monitor.condition_sampler import Sample
 from planc_runtime.engine.nodes.template_rendering import number, render_template
-from planc_runtime.engine.record.claims import Claim, Limit, NoRegression, Seen, leaves
+from planc_runtime.engine.record.claims import (
+    Awaited,
+    Claim,
+    Limit,
+    NoRegression,
+    Observed,
+    Seen,
+    leaves,
+)
 from planc_runtime.engine.record.facts import Judgement
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -316,13 +324,12 @@ class StepRunner:
         statement_text = f"eventually within {seconds:g}s {describe(condition)}"
         part = self._recorder.part
 
-        def record(verdict: Verdict) -> Finding:
-            # A check that follows many incidents has one line for all of them.
-            if verdict.result is Result.FAILED and (incident := self._faults.last_incident()):
-                verdict = replace(verdict, measured=f"after {incident}: {verdict.measured}")
+        def record(claim: Observed) -> Finding:
+            if isinstance(claim, Awaited) and (incident := self._faults.last_incident()):
+                claim = replace(claim, incident=incident)
             with self._recorder.in_part(part):
-                return self._recorder.record_expectation(
-                    location, statement_text, verdict, Concern.LIVENESS
+                return self._recorder.record_at_once(
+                    location, statement_text, claim, Concern.LIVENESS
                 )
 
         may_wait = not in_block and self._recorder.config.strategy.awaits_late_effects
@@ -332,10 +339,10 @@ class StepRunner:
                     check = self.late_effects.eventually(
                         location, condition, seconds, record, may_wait=may_wait
                     )
-                    verdict = await self._checked(location, check)
-                finding = record(verdict)
+                    claim = await self._checked(location, check)
+                finding = record(claim)
         self._symptoms.note(condition, seconds, finding)
-        if verdict.result is Result.FAILED:
+        if finding.verdict.result is Result.FAILED:
             self._missed_deadlines.add(finding, condition, seconds)
 
     async def stays(self, location: SourceLocation | None, condition: Any, seconds: Any) -> None:
@@ -347,9 +354,9 @@ class StepRunner:
         length = check_limit(limits.DURATION, number(seconds, self._context.scope()))
         self._context.allow_time(length)
 
-        def record(verdict: Verdict) -> None:
+        def record(claim: Observed) -> None:
             text = f"stays for {length:g}s {describe(condition)}"
-            self._recorder.record_expectation(location, text, verdict)
+            self._recorder.record_at_once(location, text, claim)
 
         async with self.claims.requesting(condition):
             with self._context.executing(location), self._controls.check(location, condition):
@@ -505,11 +512,13 @@ class StepRunner:
             )
             self._recorder.notes.recovery_bounds.append(bound)
 
-    async def _checked(self, location: SourceLocation | None, check: Awaitable[Verdict]) -> Verdict:
+    async def _checked(
+        self, location: SourceLocation | None, check: Awaitable[Observed]
+    ) -> Observed:
         try:
             return await check
         except UserCodeFailed as error:
-            return self._failed_assertion(location, error)
+            return Seen(self._failed_assertion(location, error))
 
     def _failed_assertion(self, location: SourceLocation | None, error: UserCodeFailed) -> Verdict:
         """A failed `assert` in a check's Python ends the scenario, unless it is a known bug."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
+from planc_runtime.engine.judge.exits import MAX_RECOVERY, judge_restarts
 from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -57,9 +58,6 @@ class CrashLoops:
                 )
 
     def _is_unsettled(self, node: ClusterNode, ended: float) -> bool:
-        # Imported late, because few services have a restart policy.
-        from planc_runtime.engine.judge.exits import MAX_RECOVERY, judge_restarts
-
         if self._is_mortal(node) or node in self.supervisor.errors:
             return False
         if (restarts := self._restarts(node, ended)) and judge_restarts(restarts):

@@ -39,10 +39,11 @@ from planc_runtime.engine.evidence.cross_service_replicas import with_replicas
 from planc_runtime.engine.evidence.cross_service_rounds import Pair, Rounds
 from planc_runtime.engine.judge.fault_evidence import faults_of
 from planc_runtime.engine.nodes.template_rendering import number
+from planc_runtime.engine.record.claims import Evidence
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.state.wait_extender import Evidence, WaitExtender
+from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.engine.watches.appearance_polls import AppearancePolls
 from planc_runtime.engine.watches.cross_service_notes import CrossServiceNotes

@@ -1,4 +1,4 @@
-"""Evaluation of expectations on the contents of node logs."""
+"""The searches of node logs that expectations ask for."""
 
 from __future__ import annotations
 
@@ -9,11 +9,12 @@ from numbers import Number
 from typing import Any
 
 from planc_runtime.backends.catalog import traits_of
-from planc_runtime.checkers.log_patterns import Log, no_line_matches
+from planc_runtime.checkers.log_patterns import Log, find_matches
 from planc_runtime.engine.judge.selection import no_mark
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.record.claims import Observed, SearchedLogs, SearchedMarkers, Seen
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.run_phases import RunPhases
@@ -37,7 +38,7 @@ output passes through its engine.
 
 @dataclass(frozen=True, slots=True)
 class LogChecks:
-    """Checker of the expectations on logs."""
+    """Makes a claim of what a search has found."""
 
     config: ScenarioConfig
     topology: Topology
@@ -53,24 +54,24 @@ class LogChecks:
         ):
             await asyncio.sleep(_OUTPUT_DELAY)
 
-    def no_log_line(self, wanted: NoLogLine, window: Window | None) -> Verdict:
-        """Check that none of the selected nodes has logged a matching line."""
+    def no_log_line(self, wanted: NoLogLine, window: Window | None) -> Observed:
+        """Search the logs of the selected nodes for a pattern."""
         try:
             pattern, nodes = self._subject(wanted)
         except (Missing, KeyError) as missing:
-            return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe())
+            return Seen(Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe()))
         return self._search(wanted, window, pattern, nodes)
 
     def repetition(
         self, wanted: NoLogLine, window: Window | None
-    ) -> Callable[[], Awaitable[Verdict]]:
+    ) -> Callable[[], Awaitable[Observed]]:
         """Return a function that repeats a check which has just passed.
 
         It keeps the pattern and the nodes, because a variable or the leader may change meanwhile.
         """
         pattern, nodes = self._subject(wanted)
 
-        async def repeat() -> Verdict:
+        async def repeat() -> Observed:
             await self.wait_for_output(wanted)
             return self._search(wanted, window, pattern, nodes)
 
@@ -91,43 +92,38 @@ class LogChecks:
 
     def _search(
         self, wanted: NoLogLine, window: Window | None, pattern: str, nodes: Sequence[ClusterNode]
-    ) -> Verdict:
+    ) -> Observed:
         try:
             timeline = self.phases.whole_run()
             spans = _spans(self._placed(wanted.window or window), timeline)
             excepted = [timeline.intervals(self._placed(each) or each) for each in wanted.excepted]
         except (Missing, KeyError) as missing:
-            return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe())
-        return no_line_matches(
+            return Seen(Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe()))
+        matches = find_matches(
             pattern,
             self._logs(nodes),
             ignoring_case=wanted.ignoring_case,
             window=spans,
             excepted=excepted,
-            wanted=wanted.describe(),
         )
+        return SearchedLogs(wanted.describe(), matches)
 
     def _placed(self, window: Window | None) -> Window | None:
         return placed(window, self.context.scope(), self.phases.origin)
 
-    def reached(self, wanted: Reached, window: Window | None) -> Verdict:
-        """Check that one of the selected nodes has logged a state."""
+    def reached(self, wanted: Reached, window: Window | None) -> Observed:
+        """Search the logs of the selected nodes for the marker of a state."""
         try:
             name = str(value_of(wanted.name, self.context.scope()))
             nodes = self._nodes(wanted.target)
             timeline = self.phases.whole_run()
             spans = _spans(self._placed(wanted.window or window), timeline)
         except (Missing, KeyError) as missing:
-            return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe())
-        from planc_runtime.checkers.reached_log_markers import was_reached
+            return Seen(Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe()))
+        from planc_runtime.checkers.reached_log_markers import find_markers
 
-        return was_reached(
-            name,
-            self._logs(nodes),
-            window=spans,
-            faults=len(timeline.faults),
-            wanted=wanted.describe(),
-        )
+        markers = find_markers(name, self._logs(nodes), window=spans)
+        return SearchedMarkers(wanted.describe(), markers, len(timeline.faults))
 
     def _logs(self, nodes: Sequence[ClusterNode]) -> list[Log]:
         for node in nodes:

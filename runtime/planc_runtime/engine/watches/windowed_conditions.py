@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from planc_runtime.engine.judge.selection import no_mark, unless_silent
+from planc_runtime.engine.judge.selection import no_mark
+from planc_runtime.engine.record.claims import InWindow, Look, Looked, Observed, Seen
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
@@ -26,8 +27,8 @@ async def condition_in_window(
     context: EvalContext,
     oplog: OperationLog,
     phases: RunPhases,
-    check_now: Callable[[], Awaitable[Verdict]],
-) -> Verdict:
+    check_now: Callable[[], Awaitable[Looked]],
+) -> Observed | InWindow:
     """Check a condition in a window; `check_now` checks it against the present state.
 
     `history` means the operations of the window. Past states of nodes are not kept, so a condition
@@ -37,25 +38,24 @@ async def condition_in_window(
     try:
         spans = timeline.intervals(window)
     except KeyError as missing:
-        return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted)
+        return Seen(Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted))
     if not spans.spans:
-        return Verdict(Result.INCONCLUSIVE, f"the run has no part that is {window}", wanted)
+        return Seen(Verdict(Result.INCONCLUSIVE, f"the run has no part that is {window}", wanted))
     is_open = spans.contains(timeline.end)
     inside = timeline.select(oplog.history, window)
     if not is_open and _reads_nodes(condition):
         advice = "check it inside the block, as in `at 3s expect ...` or `at 3s stays for 2s ...`"
         reason = f"the nodes can only be checked now, which is not {window}; {advice}"
-        return Verdict(Result.INCONCLUSIVE, reason, wanted)
+        return Seen(Verdict(Result.INCONCLUSIVE, reason, wanted))
     if not any(isinstance(part, HistoryOf | RequestsOf) for part in subexpressions(condition)):
-        verdict = await check_now()
-        return verdict if is_open else unless_silent(verdict, oplog.history, window, timeline)
+        claim = await check_now()
+        return claim if is_open else InWindow(claim, window)
     try:
         holds = await evaluate(condition, context.scope(names={"history": inside}))
     except Missing as missing:
-        return Verdict(Result.FAILED, missing.message, wanted)
+        return Looked(Look(None, evidence=(missing.message,)), wanted=wanted)
     seen = f"it {'holds' if holds else 'does not hold'} for the {len(inside):,} operations {window}"
-    verdict = Verdict(Result.PASSED if holds else Result.FAILED, seen, wanted)
-    return unless_silent(verdict, oplog.history, window, timeline)
+    return InWindow(Looked(Look(bool(holds), (seen,)), wanted=wanted), window)
 
 
 def _reads_nodes(condition: Any) -> bool:

@@ -16,7 +16,6 @@ from planc_runtime.engine.lifecycle import Lifecycle
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.summary.outcome import ScenarioOutcome
-from planc_runtime.engine.watches.crash_loops import CrashLoops
 from planc_runtime.engine.wiring.checks import build_checks
 from planc_runtime.engine.wiring.evidence import Evidence, build_evidence
 from planc_runtime.engine.wiring.interpreter import build_hold, build_interpreter
@@ -30,6 +29,7 @@ from planc_runtime.results.summary import ScenarioSummary
 
 if TYPE_CHECKING:
     from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
+    from planc_runtime.engine.watches.crash_loops import CrashLoops
 
 
 def assemble(
@@ -69,7 +69,7 @@ def assemble(
         mocks,
         interpreter,
         monitoring.supervisor,
-        _crash_loops(run, monitoring),
+        partial(_crash_loops, run, monitoring),
         statements.aborts,
         statements.missed_deadlines,
         recovery,
@@ -87,6 +87,8 @@ def _replica_survey(evidence: Evidence) -> ReplicaSurvey:
 
 
 def _crash_loops(run: RunState, monitoring: Monitoring) -> CrashLoops:
+    from planc_runtime.engine.watches.crash_loops import CrashLoops
+
     return CrashLoops(
         run.config,
         run.topology,
