@@ -72,21 +72,30 @@ def test_a_stated_timeout_includes_the_durations(run):
     assert "did not end within 60 s" in summary.because
 
 
-@pytest.mark.parametrize(
-    "check",
-    [
-        "expect not n1.running",
-        "eventually within 1s not n1.running",
-        "wait until not n1.running within 1s",
-        'expect call kv.write("a", 2) fails',
-    ],
-)
-@pytest.mark.parametrize("fault", [NEVER, 'crash json("{{\\"node\\": \\"n1\\"}}").node'])
-def test_a_check_of_a_fault_that_was_not_applied_is_inconclusive(run, fault, check):
-    summary = run(f'call kv.write("a", 1)\n{fault}\n{check}')
+CHECKS_OF_A_CRASH = [
+    "expect not n1.running",
+    "eventually within 1s not n1.running",
+    "wait until not n1.running within 1s",
+    'expect call kv.write("a", 2) fails',
+]
+
+
+@pytest.mark.parametrize("check", CHECKS_OF_A_CRASH)
+def test_a_check_of_a_fault_that_was_not_applied_is_inconclusive(run, check):
+    summary = run(f'call kv.write("a", 1)\n{NEVER}\n{check}')
 
     assert (summary.verdict, results(summary)) == ("inconclusive", ["inconclusive"])
     assert "was not applied" in summary.expectations[0].measured
+
+
+@pytest.mark.parametrize("check", CHECKS_OF_A_CRASH)
+def test_a_name_in_a_response_is_the_target_of_a_fault(run, check):
+    fault = 'crash json("{{\\"node\\": \\"n1\\"}}").node'
+
+    summary = run(f'call kv.write("a", 1)\n{fault}\n{check}')
+
+    assert summary.verdict == "passed", summary.because
+    assert [each.hold.value for each in summary.faults] == ["installed"]
 
 
 def test_a_failure_before_that_fault_stands(run):
