@@ -22,7 +22,7 @@ from planc.analysis.client_resolver import client
 from planc.analysis.cluster_resolver import cluster
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.idle_workers import check_unused_clusters
-from planc.analysis.implied_declarations import imply_clusters, imply_workloads
+from planc.analysis.implied_declarations import imply_clusters, imply_workloads, place_workloads
 from planc.analysis.mock_resolver import mock
 from planc.analysis.preflight import check_declarations, check_plan
 from planc.analysis.preflight.early_lines import check_early_lines
@@ -160,6 +160,7 @@ class Analyzer:
             for extension in extensions:
                 declare_extension(self.resolver, file_symbols, extension)
         imply_workloads(file_symbols, file.tree, self.registry)
+        place_workloads(file_symbols, file.tree)
         return file_symbols
 
     def import_groups(self, file: FileSymbols, node: n.Use, library: FileSymbols) -> None:

@@ -12,7 +12,7 @@ from dataclasses import replace
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.symbol_tables import FileSymbols, Symbol, shared_label
 from planc.syntax import nodes as n
-from planc.syntax.traversal import walk, written_name
+from planc.syntax.traversal import walk, with_fields, written_name
 from planc_vocabulary.phrases import backquoted, join_words
 from planc_vocabulary.port_selection import having_port
 
@@ -203,6 +203,16 @@ def imply_workloads(file: FileSymbols, tree: n.File, registry: dict[str, Symbol]
             file.implied[name.id, "workload"] = registry[workload.key] = workload
 
 
+def place_workloads(file: FileSymbols, tree: n.File) -> None:
+    """Let a plan's workload do without `on` if each of its runs names a cluster."""
+    if tree.header is None or tree.header.kind != "plan":
+        return  # The runs of a library's users are not known here.
+    for symbol in file.own():
+        if isinstance(node := symbol.node, n.Workload) and node.cluster is None:
+            for name in _named_target(symbol.name, tree, file):
+                symbol.node = with_fields(node, cluster=n.Name(node.name.span, name))
+
+
 def _inherit_workloads(file: FileSymbols, clients: set[str]) -> None:
     """Let a plan check the history of a client that the steps of its library run."""
     aliased = ((f"{alias}.", each) for alias, each in file.aliases.items())
@@ -217,10 +227,10 @@ def _names_after_run(root: n.Node) -> list[n.Name]:
     return sorted(names, key=lambda each: each.span.start)
 
 
-def _named_target(client: str, tree: n.Node, file: FileSymbols) -> _Clusters:
-    """Return a cluster after `on`, if each `run` of a client names one."""
+def _named_target(load: str, tree: n.Node, file: FileSymbols) -> _Clusters:
+    """Return a cluster after `on`, if each `run` of a client or a workload names one."""
     found: _Clusters = {}
-    for run in _runs_of(client, tree):
+    for run in _runs_of(load, tree):
         lines = (e for e in run.settings if isinstance(e, n.Setting) and e.word == "nodes")
         name = next((written_name(each.arguments[0]) for each in lines), "")
         if not (cluster := file.exactly(name, "cluster")):
@@ -239,9 +249,9 @@ def _named_mix(client: str, tree: n.Node) -> list[n.Mix]:
     return mixes[0][:1] if all(mixes) else []
 
 
-def _runs_of(client: str, tree: n.Node) -> list[n.Run]:
+def _runs_of(load: str, tree: n.Node) -> list[n.Run]:
     runs = (each for each in walk(tree) if isinstance(each, n.Run))
-    return [run for run in runs if any(each.id == client for each in run.workloads)]
+    return [run for run in runs if any(each.id == load for each in run.workloads)]
 
 
 def default_cluster(workload: Symbol, client: n.Node | None) -> n.Name | None:
