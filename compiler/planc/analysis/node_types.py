@@ -18,7 +18,7 @@ from planc.vocabulary import FUNCTIONS
 NODE_TYPES = ("nodes", "cluster")
 PER_NODE_HELP = "use `all`, `any`, `min`, `max` or `contains`, or check each node in a `for` loop"
 _OF_ONE_NODE = ("leader", "first", "last", "node")
-_AMOUNTS = ("number", "size")
+_AMOUNTS = ("number", "size", "percent")
 _AGGREGATES = ("sum", "min", "max", "same", "sorted", "distinct", "count", "len", "first", "last")
 
 

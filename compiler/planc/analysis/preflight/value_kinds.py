@@ -13,6 +13,7 @@ from planc import model as m
 from planc.analysis.member_access_resolver import NODE_FIELDS
 from planc.analysis.node_types import is_per_node
 from planc.analysis.type_compatibility import QUANTITIES
+from planc.vocabulary import FUNCTIONS
 from planc_vocabulary.protocols import PROTOCOLS
 
 
@@ -139,10 +140,18 @@ class KindInference:
         if apply.function == "status":
             return _of_field(argument, "status")
         if apply.function in (*_KEEP_THE_UNIT, "json") and apply.type == "any":
+            if _observes_quantity(apply.arguments[0]):
+                return Kind.QUANTITY
             return Kind.STATUS_VALUE if argument is Kind.PER_NODE else _if_reported(argument)
         if is_per_node(apply.function) and argument is Kind.SEVERAL_NODES:
             return Kind.PER_NODE
         return _OF_TYPES.get(apply.type, Kind.UNKNOWN)
+
+
+def _observes_quantity(value: m.Expression) -> bool:
+    """Return whether a value is an observation with a unit, such as `cpu(store)`."""
+    name = value.function if isinstance(value, m.Apply) else ""
+    return is_per_node(name) and FUNCTIONS[name].returns in QUANTITIES
 
 
 def _if_reported(kind: Kind) -> Kind:
