@@ -12,6 +12,7 @@ from typing import Any
 
 from planc.advice.words import Thesaurus, is_filler, table
 from planc.vocabulary import FAULTS, HISTORY_PROPERTIES, MEASURES
+from planc.vocabulary.functions import FunctionDefinition, observations
 from planc_vocabulary.faults import FaultDefinition
 from planc_vocabulary.measures import METRIC, TARGET, MeasureDefinition
 from planc_vocabulary.phrases import backquoted, first_few
@@ -24,6 +25,10 @@ _PERCENTILE = re.compile(r"\bp\(?\d+")
 _SUBJECTS = {"node": {"pod"}, "link": {"links"}, "clock": {"clock"}, "disk": {"disk"}}
 """The words that a line may add to a fault of each category, as in `network partition`."""
 _IMPLIED = frozenset({"writes"})
+_CHECKS = ("expect", "always", "eventually", "stays")
+_AMOUNTS = ("number", "size", "percent")
+_REQUESTS = "`WORKLOAD.requests` lists each request, with its `outcome` and `code`"
+_AS_VALUE = "`let` keeps a measure, to compare it with that of a later run"
 _MAX_SHOWN = 4
 
 
@@ -36,12 +41,14 @@ class Form:
     help: str = ""
     """What to do instead, if the language has no such statement."""
     is_check: bool = False
+    remark: str = ""
+    """How to say what the outline leaves out."""
 
 
 def related_forms(line: str) -> str:
     """Describe the forms that cover the most words of a line, or return an empty string."""
     words = re.findall(r"[^\W_]+", _PERCENTILE.sub("percentile", _NO_WORD.sub(" ", line)))
-    checks = words[:1] == ["expect"]
+    checks = any(word in _CHECKS for word in words[:1])
     phrases = list(thesaurus(checks=checks).meanings(words))
     covered = {
         form: sum(bool(phrase & (form.words | form.also)) for phrase in phrases)
@@ -53,7 +60,8 @@ def related_forms(line: str) -> str:
     if not best or best[0].help:
         return best[0].help if best else ""
     outlines = backquoted(dict.fromkeys(each.outline for each in best if each.outline))
-    return f"with similar words, the language has {first_few(outlines, _MAX_SHOWN)}"
+    note = f"with similar words, the language has {first_few(outlines, _MAX_SHOWN)}"
+    return f"{note}; {best[0].remark}" if best[0].remark else note
 
 
 @cache
@@ -72,6 +80,11 @@ def _forms(*, checks: bool) -> tuple[Form, ...]:
             if row.kind not in ("upgrade", "inject_hook", "move_name")
         ),
         *(_measure(row) for row in MEASURES.values() if row.name != METRIC),
+        *(
+            _observation(row)
+            for row in observations.DEFINITIONS
+            if row.parameters == ("nodes",) and row.returns in _AMOUNTS
+        ),
         *map(_property, HISTORY_PROPERTIES),
         *map(_listed, table()["form"]),
     ]
@@ -106,7 +119,13 @@ def _measure(row: MeasureDefinition) -> Form:
     outline = f"expect {subject} {'>=' if row.better == 'higher' else '<'} {row.type.upper()}"
     also = {"request", "amount", "all"} | ({"rate"} if row.type != "duration" else set())
     also |= {"latency"} if row.has_percentiles else set()
-    return Form(outline, frozenset({row.name}), frozenset(also), is_check=True)
+    remark = _REQUESTS if row.type == "percent" and row.per_operation else _AS_VALUE
+    return Form(outline, frozenset({row.name}), frozenset(also), is_check=True, remark=remark)
+
+
+def _observation(row: FunctionDefinition) -> Form:
+    outline = f"expect {row.name}(NODES) < {row.returns.upper()}"
+    return Form(outline, frozenset(row.name.split("_")), frozenset({"amount"}), is_check=True)
 
 
 def _property(name: str) -> Form:

@@ -8,7 +8,7 @@ from planc.analysis.comparison_type_checks import report_nothing
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.loop_resolver import comprehension
 from planc.analysis.method_resolver import method_call
-from planc.analysis.name_hints import write_instead
+from planc.analysis.name_hints import OTHER_FORMS, write_instead
 from planc.analysis.name_resolution import report_operation
 from planc.analysis.named_arguments import by_position, with_gaps_as_none
 from planc.analysis.node_types import NODE_TYPES, aggregated, is_per_node, observed_type
@@ -43,19 +43,6 @@ _OTHER_NAMES = {
     "next": "first", "tuple": "list",
 }  # fmt: skip
 """The functions of other languages, each with its name here."""
-_OTHER_FORMS = {
-    "set": "`sorted(distinct(x))` gives each item once, in an order that `==` can compare",
-    "map": "write a comprehension, as in `[int(x) for x in rows]`",
-    "filter": "write a comprehension, as in `[x for x in rows if x > 0]`",
-    "pow": "write `x ** y`",
-    "divmod": "write `[x // y, x % y]`",
-    "isinstance": 'check a type with `expect x matches schema { type: "string" }`',
-    "now": "a result has its `latency`, and `eventually within 5s` sets a deadline",
-    "random": "`unique_number()` gives a new number, and `wait 1s..3s` waits for a random time",
-    "requests": "the requests of a mock are a field, as in `count(billing.requests)`",
-    "startswith": 'write `name starts with "abc"`',
-    "endswith": 'write `name ends with "abc"`',
-}
 
 
 class FunctionResolver:
@@ -150,14 +137,14 @@ class FunctionResolver:
             function.span,
             f"there is no function `{word}`",
             word,
-            () if word in _OTHER_FORMS else FUNCTIONS,
+            () if word in OTHER_FORMS else FUNCTIONS,
             help=self.alternative(word),
         )
 
     def alternative(self, word: str) -> str:
         """Suggest an alternative to an unknown function, which may be the name of a role."""
-        if word in _OTHER_FORMS:
-            return _OTHER_FORMS[word]
+        if word in OTHER_FORMS:
+            return OTHER_FORMS[word]
         role = word.removesuffix("s")
         if role in self.resolver.names.roles():
             return (
@@ -178,7 +165,7 @@ class FunctionResolver:
             "wrong-arity",
             node.span,
             f"`{word.name}` takes {wanted} argument{'s' * (wanted != 1)}, not {given}",
-            help=f"write `{word.usage}`",
+            help=f"write `{word.usage}`. {word.summary}",
         )
         return False
 

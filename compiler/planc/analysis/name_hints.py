@@ -21,6 +21,20 @@ from planc_vocabulary.scenario_facts import VALUE_FIELD
 
 _WORDS_FOR_BODY = ("body", "data", "response", "result", "reply", "payload")
 _WORDS_FOR_NONE = ("null", "nil", "None", "undefined")
+OTHER_FORMS = {
+    "set": "`sorted(distinct(x))` gives each item once, in an order that `==` can compare",
+    "map": "write a comprehension, as in `[int(x) for x in rows]`",
+    "filter": "write a comprehension, as in `[x for x in rows if x > 0]`",
+    "pow": "write `x ** y`",
+    "divmod": "write `[x // y, x % y]`",
+    "isinstance": 'check a type with `expect x matches schema { type: "string" }`',
+    "now": "a result has its `latency`, and `within 30s { ... }` gives some lines a deadline",
+    "random": "`unique_number()` gives a new number, and `wait 1s..3s` waits for a random time",
+    "requests": "they are a field of a mock or a workload, as in `count(billing.requests)`",
+    "startswith": 'write `name starts with "abc"`',
+    "endswith": 'write `name ends with "abc"`',
+}
+"""The functions of other languages that are none here, each with what to write."""
 _DECLARING_WORDS = "let|service|cluster|client|workload|fault|steps|mock|machine|schedule"
 _MAX_SEARCHED_FILES = 200
 _MAX_SEARCHED_CHARACTERS = 200_000
@@ -40,7 +54,10 @@ def hint_for_value(name: n.Name, scope: Scope) -> Hint | None:
     """Return the hint for a name that is a field, or the variable of a block that has ended."""
     if name.id in _WORDS_FOR_NONE:
         return write_instead(name.span, "none")
-    return _of_ended_block(name, scope) or _of_record(name, scope) or _of_response(name, scope)
+    found = _of_ended_block(name, scope) or _of_record(name, scope) or _of_response(name, scope)
+    if found is None and name.id in OTHER_FORMS and not nearest(name.id, scope.known()):
+        return Hint(OTHER_FORMS[name.id])
+    return found
 
 
 def _of_record(name: n.Name, scope: Scope) -> Hint | None:

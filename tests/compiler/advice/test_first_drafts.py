@@ -54,7 +54,6 @@ scenario: expect shop.show(1) has code == 404 => expect call shop.show(1) has co
 scenario: shop.drop(1) => call shop.drop(1)
 scenario: let r = shop.show(1) => let r = call shop.show(1)
 scenario: eventually within 5s { expect n1.running } => eventually within 5s n1.running
-scenario: http GET "/me" on n1 => http GET "{url(n1)}/me"
 scenario: http GET "http://a/" headers { A: found.id, B: "c" } => header A found.id header B "c"
 scenario: repeat 5 times call shop.drop(1) => repeat 5 times { call shop.drop(1) }
 scenario: wait patience => wait other.patience
@@ -64,7 +63,6 @@ service: env TTL = "{lifetime}" => env TTL = "{param.lifetime}"
 service: env PORT = "{http}" => env PORT = "{port.http}"
 cluster: depends on postgres_nodes => use "planc/postgres"
 client: headers { A: "b", "X-Y": "z" } => header A "b"; header "X-Y" "z"
-client: me(t) GET "/me" returns json header A "{t}" => me(t) GET "/me" header A "{t}" returns json
 workload: mix show => mix show 100%
 workload: mix shop.show 100% => mix show 100%
 scenario: expect found has code == 200 => expect found.code == 200
@@ -126,3 +124,28 @@ def test_a_node_needs_its_cluster_only_if_another_cluster_has_its_name(tmp_path)
 
     assert error.help == "qualify it with a cluster: `a.w1`"
     assert diagnose(text % "v", tmp_path) == []
+
+
+@pytest.mark.parametrize(
+    ("last_run", "codes"), [("run crowd on web for 1s", []), ("run crowd for 1s", ["PLC0485"])]
+)
+def test_a_workload_needs_no_cluster_if_each_run_names_one(last_run, codes, tmp_path):
+    text = PLAN.replace("# scenario", f"run crowd on large for 1s\n{last_run}")
+    text = text.replace("shop.show(1)", "shop.show(1) on web")
+    text += "cluster large { nodes 4 of app as l }\nworkload crowd { client shop }\n"
+
+    assert [each.code for each in diagnose(text, tmp_path)] == codes
+
+
+@pytest.mark.parametrize(("last_mix", "errors"), [("with mix show 100%", 0), ("", 1)])
+def test_the_mix_of_each_run_leaves_out_an_operation_with_a_default(last_mix, errors, tmp_path):
+    runs = f"run pages for 1s with mix show 100%\nrun pages for 1s {last_mix}"
+    client = 'client pages {\nshow(id) GET "/{id}"\npage(after = 0) GET "/?after={after}"\n}\n'
+
+    assert len(diagnose(PLAN.replace("# scenario", runs) + client, tmp_path)) == errors
+
+
+def test_an_aggregate_of_observations_keeps_their_unit(tmp_path):
+    line = "expect max(cpu(web)) < 90% and sum(memory([n1, n2])) < 1GB"
+
+    assert diagnose(PLAN.replace("# scenario", line), tmp_path) == []

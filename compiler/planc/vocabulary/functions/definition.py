@@ -49,5 +49,10 @@ class FunctionDefinition:
         return self.usage.partition("(")[0]
 
     @property
+    def summary(self) -> str:
+        """The meaning without its links, for a message."""
+        return re.sub(r"\[([^]]*)\]\([^)]*\)", r"\1", self.meaning)
+
+    @property
     def example(self) -> str:
         return cleandoc(self.indented_example)

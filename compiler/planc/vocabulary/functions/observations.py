@@ -65,7 +65,8 @@ DEFINITIONS = (
         "file(T, PATH)",
         ("nodes", "text"),
         "text",
-        "Returns the text of a file in the node's data directory.",
+        "Returns the text of a file in the node's data directory. To upload a file of the project,"
+        ' write `multipart { NAME: { file: "PATH" } }`.',
         'expect file(shop, "stock.txt") == "3 pens"',
         needs="world",
     ),
