@@ -43,9 +43,10 @@ def test_every_measure_is_documented() -> None:
 
 
 def test_every_window_is_documented() -> None:
-    documented = [cell.partition(' "')[0] for cell in first_cells("expectations.md", "Windows")]
+    documented = [re.sub(" [A-Z].*", "", e) for e in first_cells("expectations.md", "Windows")]
 
-    assert sorted(documented) == sorted(WINDOWS)
+    # `before B` and `after A` are `between` with one open end.
+    assert sorted(documented) == sorted([*WINDOWS, "after", "before"])
 
 
 def test_every_field_of_nodes_and_mocks_is_named() -> None:
