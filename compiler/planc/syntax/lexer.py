@@ -259,7 +259,7 @@ class Lexer:
             # Elsewhere, the resolver takes a bare word as the measure unless it is declared.
             is_subject = "SOME" in row and "EVERY" in row and self.kind in ("EXPECT", "WHEN")
             return not is_subject or bool(_IS_SEARCHED.match(self.text, end))
-        if kind in ("INCREASE", "RATE", "MAX", "MIN", "MEAN", "SHARE"):
+        if kind in ("INCREASE", "RATE", "MAX", "MIN", "MEAN", "SHARE") and self.kind != "ERROR":
             return bool(_STATISTIC_AS_NAME.match(self.text, end))
         if kind in ("EXEC", "REACHED"):
             return bool(_VALUE_CONTINUES.match(self.text, end))

@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from planc.source.load import from_text
+from planc.syntax.parser import parse
 from planc_grammar.editors.generated_files import files
 from planc_runtime import api
 from planc_runtime.checkers.measures.registry import implementations
@@ -60,3 +62,10 @@ def test_a_row_needs_no_function_of_its_own() -> None:
 
     assert isinstance(generic, Measure)
     assert generic.describe() == own.describe() == "p99 latency of read"
+
+
+@pytest.mark.parametrize("measure", ["error rate", "max latency", "mean latency", "goodput"])
+def test_a_measure_can_cover_one_operation(measure: str) -> None:
+    text = f'plan "x"\nscenario "a" {{\n  expect {measure} of write after heal < 1\n}}\n'
+
+    assert parse(from_text(text))[1] == []
