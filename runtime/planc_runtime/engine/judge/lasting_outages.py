@@ -26,7 +26,7 @@ def judge_outage(outage: Unserved) -> Verdict:
             # The limit is one for the declared load, so a stress run cannot fail by it.
             result, measured = Result.INCONCLUSIVE, f"not decided in the stress run: {measured}"
     if outage.follows_stress_run:
-        # A short wait proves nothing, so the failure remains that of the stress run.
+        # A short wait is inconclusive, so the failure remains that of the stress run.
         result = Result.INCONCLUSIVE
         measured += "; the wait ended early, because the stress run has failed in the same way"
     wanted = _AFTER_FAULTS if outage.is_after_fault else _AFTER_OVERLAPS
