@@ -140,9 +140,9 @@ class ExpectationResolver:
         if isinstance(written, n.Measure):
             written = with_fields(written, window=node.window)
         subject = self.resolver.analyse(written, scope)
-        amount = node.amount and self.resolver.amount(
-            node.amount, scope, "percent", "the tolerance"
-        )
+        amount = None
+        if node.amount is not None:
+            amount = self.resolver.amount(node.amount, scope, "percent", "the tolerance")
         if not isinstance(subject, m.Measure):
             condition = self.near(subject, node, amount, scope)
             part = self.window(node.window, scope) if node.window else None

@@ -159,7 +159,7 @@ def marks_of(root: object) -> set[n.Expr]:
     windows = (each for each in walk(root) if isinstance(each, n.Window))
     own = {each.name for each in walk(root) if isinstance(each, n.Mark)}
     moments = (moment for each in windows for moment in (each.start, each.end))
-    return {e for e in moments if e and not isinstance(e, str | n.Quantity)} - own
+    return {e for e in moments if e and not isinstance(e, str | n.Quantity) and e not in own}
 
 
 def is_declared(node: n.Node) -> bool:
