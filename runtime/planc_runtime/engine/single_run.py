@@ -149,7 +149,6 @@ def _run_in(
             summary.write(folder)
             if not (options.verdict_only and summary.verdict is ScenarioVerdict.PASSED):
                 write_record(notes.docket.record, folder)
-                notes.accounts.credentials.file(folder / RECORD)
         # The notes outlive the run, and must not keep its history in memory.
         notes.docket = Docket()
         # Only the logs of a further stack are kept, so its data need not be searched for secrets.
@@ -158,6 +157,8 @@ def _run_in(
         for log in filter(Path.is_file, (*folder.glob("logs/*"), *folder.glob("*.log"))):
             SECRETS.add(tokens_in_log(log))
         was_masked = seal(folder, redactor := SECRETS.redactor())
+        # This comes second, so that a secret has one number in the history and in the record.
+        notes.accounts.credentials.file(folder / RECORD)
         if coverage is not None:
             # The record has no secrets, and a redacted path would no longer name its file.
             with writing(folder):

@@ -105,7 +105,7 @@ def test_an_error_is_not_committed(hooked: Path) -> None:
     plan.write_text(plan.read_text().replace("wait 10ms", "wait 10"))
     status, results, said = try_commit(hooked)
     assert (status, results["planc check"]) == (1, "Failed")
-    assert "did you mean" in said
+    assert "add a unit" in said
 
 
 @pytest.mark.nightly

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -108,6 +109,19 @@ def test_a_masked_run_is_judged_alike(tmp_path: Path, monkeypatch: pytest.Monkey
     assert secret not in record
     assert "*1*" in record
     assert recheck.main([str(folder_of(tmp_path))]) == 0
+
+
+def test_a_secret_that_a_failure_quotes_has_one_number(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("STORE_TOKEN", "q7Zk2LmX9vTb4RwN")
+    check = 'expect call kv.read("a") on n1 has value == "other"'
+
+    run(tmp_path, check, "expect history is linearizable", broken=False, value="env.STORE_TOKEN")
+
+    for name in ("history.jsonl", "record.jsonl"):
+        text = (folder_of(tmp_path) / name).read_text()
+        assert set(re.findall(r"\*(\d+)\*", text)) == {"1"}, name
 
 
 def test_a_folder_without_a_record_is_checked_by_its_history(
