@@ -17,8 +17,12 @@ module.exports = grammar({
 
   extras: $ => [/\s/, $.comment],
 
-  // '{' is listed only so that the scanner knows where a block can start.
-  externals: $ => [$._newline, $._row, $.quantity, $.percentile, '{', $._error_sentinel],
+  // '{' and _window_sentinel are listed only so that the scanner knows where a block or the window
+  // of a measure can start.
+  externals: $ => [
+    $._newline, $._row, $.quantity, $.percentile, '{',
+    $._measure_end, $._node_comma, $._window_sentinel, $._error_sentinel,
+  ],
 
   // Where two expressions adjoin, a space tells planc whether a bracket or a sign continues the
   // first. This parser tries both, and keeps the reading with which the line is complete.
@@ -37,6 +41,8 @@ module.exports = grammar({
     [$.range_of, $._binary_sum],
     [$.spread, $._binary_sum],
     [$.forwarding, $.status_word],
+    // So does the word after the first one of a measure.
+    [$.measured, $.soft_name],
   ],
 
   rules: {
@@ -1240,7 +1246,6 @@ module.exports = grammar({
       $.expect_no_lost_write,
       $.expect_lost_write,
       $.expect_no_log_line,
-      $.expect_measure,
       $.expect_measure_within,
       $.expect_measure_baseline,
       $.expect_transitions,
@@ -1257,19 +1262,17 @@ module.exports = grammar({
 
     expect_ending: $ => $._ending,
 
-    expect_history: $ => seq('history', optional(seq('of', $.plain)), 'is', optional('not'), $.id, optional(seq('as', $._model)), optional($._window)),
+    expect_history: $ => seq('history', optional(seq('of', $.plain)), 'is', optional('not'), $.id, optional(seq('as', $._model)), optional($._period)),
 
     expect_no_lost_write: $ => seq('no', 'acknowledged', 'write', 'is', 'lost'),
 
     expect_lost_write: $ => seq('some', 'acknowledged', 'write', 'is', 'lost'),
 
-    expect_no_log_line: $ => seq('no', 'log', 'line', optional(seq('of', $.targets)), choice('matches', 'contains', $.affix), $._expr, optional(seq('ignoring', 'case')), optional($._window), repeat(seq('except', $._window))),
+    expect_no_log_line: $ => seq('no', 'log', 'line', optional(seq('of', $.targets)), choice('matches', 'contains', $.affix), $._expr, optional(seq('ignoring', 'case')), optional($._period), repeat(seq('except', $._period))),
 
-    expect_measure: $ => seq($.measure, optional($._window), $.comparison, $._expr, optional($._window)),
+    expect_measure_within: $ => seq($._range, 'within', $._expr, 'of', $._expr, optional($._period)),
 
-    expect_measure_within: $ => seq($.measure, optional($._window), 'within', $._expr, 'of', $._expr, optional($._window)),
-
-    expect_measure_baseline: $ => seq($.measure, optional($._window), 'not', 'slower', 'than', 'baseline', 'by', $._expr, optional($._window)),
+    expect_measure_baseline: $ => seq($._range, 'not', 'slower', 'than', 'baseline', 'by', $._expr, optional($._period)),
 
     expect_transitions: $ => seq('every', 'illegal', 'transition', 'is', 'refused'),
 
@@ -1279,7 +1282,7 @@ module.exports = grammar({
 
     expect_levels_off: $ => seq($._expr, 'levels', 'off'),
 
-    expect_reached: $ => seq('reached', $._operand, optional(seq('of', $.targets)), optional($._window)),
+    expect_reached: $ => seq('reached', $._operand, optional(seq('of', $.targets)), optional($._period)),
 
     expect_appears: $ => seq('every', 'acknowledged', $.selection, optional($._operation_id), 'appears', $._multiplicity, 'in', choice($._asking, $._expr), 'within', $._operand, optional(seq('and', 'nothing', 'else'))),
 
@@ -1329,117 +1332,79 @@ module.exports = grammar({
 
     model_python: $ => seq('python', $.text),
 
-    measure: $ => seq($._measured, optional(seq('of', $.name)), optional(seq('on', $.plain))),
+    measure: $ => prec.dynamic(1, seq(seq($.measured, optional(seq('of', $.name)), repeat(seq('on', $._population)), optional(choice($._period, $._window_sentinel))), $._measure_end)),
 
-    _measured: $ => choice(
-      $.measured_latency_percentile,
-      $.measured_latency_mean,
-      $.measured_latency_max,
-      $.measured_staleness_percentile,
-      $.measured_staleness_mean,
-      $.measured_staleness_max,
-      $.measured_delivery_latency_percentile,
-      $.measured_delivery_latency_mean,
-      $.measured_delivery_latency_max,
-      $.measured_throughput,
-      $.measured_throughput_in_bytes,
-      $.measured_goodput,
-      $.measured_error_rate,
-      $.measured_availability,
-      $.measured_availability_over_time,
-      $.measured_downtime,
-      $.measured_recovery,
-      $.measured_send_lag,
-      $.measured_share,
-      $.measured_memory_growth,
-      $.measured_open_files,
-      $.measured_open_files_growth,
-      $.measured_increase,
-      $.measured_rate,
-      $.measured_highest,
-      $.measured_lowest,
-      $.measured_average,
+    measured: $ => choice(
+      seq($.percentile, 'latency'),
+      seq('mean', 'latency'),
+      seq('max', 'latency'),
+      seq($.percentile, 'staleness'),
+      seq('mean', 'staleness'),
+      seq('max', 'staleness'),
+      seq($.percentile, 'delivery', 'latency'),
+      seq('mean', 'delivery', 'latency'),
+      seq('max', 'delivery', 'latency'),
+      'throughput',
+      seq('throughput', 'in', 'bytes'),
+      'goodput',
+      seq('error', 'rate'),
+      'availability',
+      seq('availability', 'over', 'time'),
+      'downtime',
+      seq('recovery', 'after', 'each', 'fault'),
+      seq('send', 'lag'),
+      seq('share', 'of', 'requests', 'per', 'node'),
+      seq('memory', 'growth', 'of', $.measured_nodes),
+      seq('open', 'files', 'of', $.measured_nodes),
+      seq('open', 'files', 'growth', 'of', $.measured_nodes),
+      seq(choice('increase', 'rate', 'max', 'min', 'mean'), 'of', 'metric', $._sum, optional(seq('with', $._postfix)), 'of', $.measured_nodes),
     ),
 
-    measured_latency_percentile: $ => seq($.percentile, 'latency'),
-
-    measured_latency_mean: $ => seq('mean', 'latency'),
-
-    measured_latency_max: $ => seq('max', 'latency'),
-
-    measured_staleness_percentile: $ => seq($.percentile, 'staleness'),
-
-    measured_staleness_mean: $ => seq('mean', 'staleness'),
-
-    measured_staleness_max: $ => seq('max', 'staleness'),
-
-    measured_delivery_latency_percentile: $ => seq($.percentile, 'delivery', 'latency'),
-
-    measured_delivery_latency_mean: $ => seq('mean', 'delivery', 'latency'),
-
-    measured_delivery_latency_max: $ => seq('max', 'delivery', 'latency'),
-
-    measured_throughput: $ => 'throughput',
-
-    measured_throughput_in_bytes: $ => seq('throughput', 'in', 'bytes'),
-
-    measured_goodput: $ => 'goodput',
-
-    measured_error_rate: $ => seq('error', 'rate'),
-
-    measured_availability: $ => 'availability',
-
-    measured_availability_over_time: $ => seq('availability', 'over', 'time'),
-
-    measured_downtime: $ => 'downtime',
-
-    measured_recovery: $ => seq('recovery', 'after', 'each', 'fault'),
-
-    measured_send_lag: $ => seq('send', 'lag'),
-
-    measured_share: $ => seq('share', 'of', 'requests', 'per', 'node'),
-
-    measured_memory_growth: $ => seq('memory', 'growth', 'of', $.targets),
-
-    measured_open_files: $ => seq('open', 'files', 'of', $.targets),
-
-    measured_open_files_growth: $ => seq('open', 'files', 'growth', 'of', $.targets),
-
-    measured_increase: $ => seq('increase', $.metric),
-
-    measured_rate: $ => seq('rate', $.metric),
-
-    measured_highest: $ => seq('max', $.metric),
-
-    measured_lowest: $ => seq('min', $.metric),
-
-    measured_average: $ => seq('mean', $.metric),
-
-    metric: $ => seq('of', 'metric', $._expr, optional(seq('with', $._expr)), 'of', $.targets),
+    measured_nodes: $ => seq($._population, repeat(seq(alias($._node_comma, ','), $._population))),
 
     _window: $ => choice(
       $.window_during,
       $.window_outside,
       $.window_before,
       $.window_after,
-      $.window_between,
+      alias($._window_between_window, $.window_between),
     ),
 
     window_during: $ => seq('during', 'faults'),
 
     window_outside: $ => seq('outside', 'faults'),
 
-    window_before: $ => seq('before', 'faults'),
+    window_before: $ => seq('before', $._moment),
 
-    window_after: $ => seq('after', 'heal'),
+    window_after: $ => seq('after', $._moment),
 
-    window_between: $ => seq('between', $._mark_name, 'and', $._mark_name),
+    _window_between_window: $ => seq('between', $._mark_name, 'and', $._moment),
+
+    _period: $ => choice(
+      $._window,
+      alias($._window_between_period, $.window_between),
+    ),
+
+    _window_between_period: $ => seq('between', $._time, 'and', $._moment),
+
+    _moment: $ => choice(
+      $._mark_name,
+      $._time,
+    ),
+
+    _time: $ => $.quantity,
 
     _mark_name: $ => choice(
       $.text,
       $.name,
       seq('(', $._expr, ')'),
+      $.first_fault,
+      $.last_heal,
     ),
+
+    first_fault: $ => 'faults',
+
+    last_heal: $ => 'heal',
 
     targets: $ => list($._target),
 
@@ -1541,6 +1506,7 @@ module.exports = grammar({
       alias($._binary_signed, $.binary),
       alias($._unary_signed, $.unary),
       $._target_set,
+      $.measure,
     ),
 
     _binary_signed: $ => seq($._postfix, '**', $._signed),
@@ -1666,8 +1632,13 @@ module.exports = grammar({
       'open',
       'increase',
       'rate',
+      'recovery',
       'reached',
       'child',
+      'availability',
+      'downtime',
+      'goodput',
+      'throughput',
     ),
 
     operation_word: $ => choice(

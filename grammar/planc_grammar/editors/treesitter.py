@@ -11,6 +11,7 @@ from __future__ import annotations
 import json
 from collections import Counter
 from collections.abc import Iterable
+from dataclasses import replace
 
 from planc_grammar.editors.grammar_model import (
     Choice,
@@ -28,7 +29,7 @@ from planc_grammar.editors.grammar_model import (
     read_rules,
 )
 from planc_grammar.editors.keyword_roles import words
-from planc_vocabulary.measures import GENERATED_RULES, WORD_MEASURES
+from planc_vocabulary.measures import WORD_MEASURES
 
 _TERMINALS = {
     "NAME": "$.name",
@@ -67,8 +68,12 @@ module.exports = grammar({
 
   extras: $ => [/\\s/, $.comment],
 
-  // '{' is listed only so that the scanner knows where a block can start.
-  externals: $ => [$._newline, $._row, $.quantity, $.percentile, '{', $._error_sentinel],
+  // '{' and _window_sentinel are listed only so that the scanner knows where a block or the window
+  // of a measure can start.
+  externals: $ => [
+    $._newline, $._row, $.quantity, $.percentile, '{',
+    $._measure_end, $._node_comma, $._window_sentinel, $._error_sentinel,
+  ],
 
   // Where two expressions adjoin, a space tells planc whether a bracket or a sign continues the
   // first. This parser tries both, and keeps the reading with which the line is complete.
@@ -88,11 +93,7 @@ module.exports = grammar({
     [$.spread, $._binary_sum],
     [$.forwarding, $.status_word],
     // So does the word after the first one of a measure.
-LONGER_MEASURES
-    [$.measured_metric, $.soft_name],
-    [$.measured_share, $.soft_name],
-    [$.measured_recovery, $.soft_name],
-    [$.measured_error_rate, $.soft_name],
+    [$.measured, $.soft_name],
   ],
 
   rules: {
@@ -148,17 +149,24 @@ _TAIL = """
 
 def grammar_js() -> str:
     """Return grammar.js."""
-    longer = "\n".join(
-        f"    [$.measured_{form[0]}, $.{rule}],"
-        for rule, (_, form) in GENERATED_RULES.items()
-        if form[0] in WORD_MEASURES and form[1:]
-    )
-    head = _HEAD.replace("LONGER_MEASURES", longer)
-    return head + "\n".join(_Printer(read_rules()).lines()) + _tail()
+    return _HEAD + "\n".join(_Printer(_rules()).lines()) + _tail()
+
+
+def _rules() -> dict[str, Rule]:
+    """Return the rules, with one node for all measures, because each node widens the whole table.
+
+    A measure of one word can also be a name, which planc's lexer decides from what follows.
+    """
+    rules = dict(read_rules())
+    measured, names = rules["measured"], rules["soft_name"]
+    words_of_measures = map(Literal, sorted(WORD_MEASURES))
+    rules["measured"] = Rule("measured", False, tuple(map(_without_alias, measured.alternatives)))
+    rules["soft_name"] = replace(names, alternatives=(*names.alternatives, *words_of_measures))
+    return rules
 
 
 def _tail() -> str:
-    printer = _Printer(read_rules())
+    printer = _Printer(_rules())
     inside = read_rules()["interpolation"].alternatives
     return _TAIL % ", ".join(printer.text(printer.resolved(each)) for each in inside)
 
@@ -276,9 +284,17 @@ class _Printer:
 
 
 def _definition(name: str, body: str) -> str:
-    """A measure takes every word that can continue it."""
-    is_greedy = name in ("measure", "measured_nodes")
-    return f"    {name}: $ => {f'prec.right({body})' if is_greedy else body},\n"
+    """Return the line of a rule. Those of measures leave it to the scanner where a measure ends.
+
+    With a token of its own at its end, the states of a measure are built once. Otherwise they are
+    built for each place of an expression, and the generator needs many minutes.
+    """
+    if name == "measure":
+        window = body.replace("$._period", "choice($._period, $._window_sentinel)")
+        body = f"prec.dynamic(1, seq({window}, $._measure_end))"
+    elif name == "measured_nodes":
+        body = "seq($._population, repeat(seq(alias($._node_comma, ','), $._population)))"
+    return f"    {name}: $ => {body},\n"
 
 
 def _without_alias(part: Part) -> Part:
@@ -336,7 +352,7 @@ def _nodes_of_one_word() -> dict[str, str]:
 
     tree-sitter exposes such a keyword only under the name of that node.
     """
-    parts = [each for rule in read_rules().values() for each in rule.alternatives]
+    parts = [each for rule in _rules().values() for each in rule.alternatives]
     used = Counter(text for part in parts for text in literals(part))
     sole_uses = Counter(
         (each.part.text, each.name)

@@ -1,6 +1,6 @@
 // External scanner for the context-dependent tokens: a newline that ends a statement, a bar that
-// starts a table row, a number with a unit, and a percentile such as `p99`. It mirrors
-// compiler/planc/syntax/lexer.py, and tests compare the two.
+// starts a table row, a number with a unit, a percentile such as `p99`, and the end of a measure.
+// It mirrors compiler/planc/syntax/lexer.py, and tests compare the two.
 
 #include "percentile_keywords.h"
 #include "tree_sitter/parser.h"
@@ -8,7 +8,7 @@
 #include <string.h>
 
 // In the order of `externals` in grammar.js.
-enum Token { NEWLINE, ROW, QUANTITY, PERCENTILE, BRACE, ERROR_SENTINEL };
+enum Token { NEWLINE, ROW, QUANTITY, PERCENTILE, BRACE, MEASURE_END, NODE_COMMA, WINDOW_SENTINEL, ERROR_SENTINEL };
 
 void *tree_sitter_plan_external_scanner_create(void) { return NULL; }
 void tree_sitter_plan_external_scanner_destroy(void *payload) { (void)payload; }
@@ -167,10 +167,47 @@ static bool scan_percentile(TSLexer *lexer) {
   return IS_PERCENTILE_KEYWORD(word) && take(lexer, PERCENTILE);
 }
 
+static bool next_word_is(TSLexer *lexer, const char *wanted) {
+  char word[8];
+  while (lexer->lookahead == ' ' || lexer->lookahead == '\t') advance(lexer);
+  read_word(lexer, word, sizeof word);
+  return strcmp(word, wanted) == 0;
+}
+
+// A measure takes every word that can continue it. Its last word can also be a name, which a
+// bracket, a field or the `=` of an argument continues.
+static bool continues_measure(TSLexer *lexer, const bool *valid) {
+  static const char *const windows[] = {"during", "outside", "before", "after", "between", NULL};
+  char word[9];
+  int32_t first = lexer->lookahead;
+  if (first == '.' || first == '=') {
+    advance(lexer);
+    return lexer->lookahead != first;
+  }
+  if (!valid[WINDOW_SENTINEL]) return false;
+  read_word(lexer, word, sizeof word);
+  if (strcmp(word, "in") == 0) return next_word_is(lexer, "bytes");
+  if (strcmp(word, "over") == 0) return next_word_is(lexer, "time");
+  return strcmp(word, "of") == 0 || strcmp(word, "on") == 0 || is_one_of(word, windows);
+}
+
+static bool scan_measure_end(TSLexer *lexer, const bool *valid) {
+  lexer->mark_end(lexer);
+  if (lexer->lookahead == '(' || lexer->lookahead == '[') return false;
+  while (lexer->lookahead == ' ' || lexer->lookahead == '\t') advance(lexer);
+  if (valid[NODE_COMMA] && lexer->lookahead == ',') {
+    advance(lexer);
+    lexer->mark_end(lexer);
+    return take(lexer, NODE_COMMA);
+  }
+  return !continues_measure(lexer, valid) && take(lexer, MEASURE_END);
+}
+
 bool tree_sitter_plan_external_scanner_scan(void *payload, TSLexer *lexer, const bool *valid) {
   (void)payload;
   // All tokens are valid only during error recovery, which resumes at newlines.
   bool recovering = valid[ERROR_SENTINEL];
+  if (valid[MEASURE_END] && !recovering) return scan_measure_end(lexer, valid);
   while (is_blank(lexer->lookahead)) {
     if (lexer->lookahead == '\n' && (valid[NEWLINE] || valid[ROW])) return scan_newline(lexer, valid);
     skip(lexer);
