@@ -39,6 +39,7 @@ class Sender:
         "_requests",
         "_route",
         "args",
+        "code_at",
         "connection",
         "node",
         "on_result",
@@ -60,6 +61,7 @@ class Sender:
         self._observer = observer
         self._requests = compiled.requests
         self.value = compiled.value
+        self.code_at = compiled.code_at
         self.sticky = route.sticky
         self.seconds = route.seconds
         self._at = -1

@@ -134,7 +134,8 @@ class _FlowRunner:
         except Exception:
             return False
         sender.connection.idle = True
-        self.ended(Reply(Outcome.OK, value, None, sender.node))
+        code = data[sender.code_at]
+        self.ended(Reply(Outcome.OK, value, None, sender.node, {"code": int(code)} if code else {}))
         return True
 
     def ended(self, reply: Reply) -> None:

@@ -61,6 +61,7 @@ _JSON, _TEXT = frozenset({"json"}), frozenset({"text"})
 _NOT_FOUND = (404, 410)
 _MAX_CACHED_HEADS = 1024
 """Maximum number of cached response heads. The Date header makes a new one every second."""
+_CODE_AT = slice(len("HTTP/1.1 "), len("HTTP/1.1 200"))
 _Encoder = Callable[[Arguments], bytes | None]
 
 
@@ -181,7 +182,9 @@ class HttpTransport:
             given = (*self._spec.headers, *operation.template.request.headers)
             has_own = "cookie" in map(str.lower, given)
             requests = None if has_own else partial(self._with_cookies, self._jar, requests)
-        return None if requests is None else CompiledOperation(requests, self._value(operation))
+        if requests is None:
+            return None
+        return CompiledOperation(requests, self._value(operation), _CODE_AT)
 
     def _with_cookies(
         self, jar: CookieJar, requests: Callable[[str], _Encoder], host: str

@@ -245,6 +245,8 @@ class CompiledOperation:
     """Extracts the value from raw bytes. It raises unless they are a complete, simple ok
     response.
     """
+    code_at: slice = field(default_factory=lambda: slice(0))
+    """The place of the digits of the code in such a response, if the protocol has codes."""
 
 
 class SlowPathRequired(Exception):

@@ -37,6 +37,7 @@ class Completion(NamedTuple):
     node: str | None = None
     error_class: ReplyClass | None = None
     extra: dict[str, Any] | None = None
+    code: int | str | None = None
 
 
 Late = Callable[[int, float, Completion, Any], None]
@@ -164,6 +165,7 @@ class Columns:
                 error_class=end.error_class,
                 cluster=cluster,
                 displays_cluster=displays_cluster,
+                code=end.code,
             )
 
     def _clear(self) -> None:

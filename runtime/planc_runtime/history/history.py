@@ -91,9 +91,10 @@ class History:
 
     def _end_late(self, index: int, completed: float, ending: Completion, value: Any) -> None:
         operation = self._operations[index]
-        operation.outcome, operation.error, operation.node, operation.error_class, extra = ending
-        if extra:
-            operation.extra = operation.extra | extra
+        operation.outcome, operation.error, operation.node = ending[:3]
+        operation.error_class, operation.code = ending.error_class, ending.code
+        if ending.extra:
+            operation.extra = operation.extra | ending.extra
         operation.completed, operation.value = completed, value
         self.end(operation)
 

@@ -61,6 +61,8 @@ class Operation:
     """The cluster that the request was sent to. A file states it only if there are several."""
     displays_cluster: bool = False
     """See `ClusterTag.is_displayed`."""
+    code: int | str | None = field(default=None, repr=False, compare=False)
+    """The `code` of the response to a request of a load, if it has one. Files do not store it."""
 
     @property
     def cluster_tag(self) -> ClusterTag:

@@ -132,6 +132,8 @@ class FastSender(Protocol):
     """
     value: Callable[[bytes, tuple[Any, ...]], Any]
     """Extracts the value from a response. It can raise any exception for an uncommon response."""
+    code_at: slice
+    """The place of the code in a response that `value` accepts. It is empty if there is none."""
     on_result: Callable[[Any], None]
     """Receives an uncommon response, or the reason why there is no response."""
 

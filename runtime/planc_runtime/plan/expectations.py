@@ -28,6 +28,8 @@ from planc_runtime.plan.expr import (
 from planc_runtime.plan.scope import Missing, Scope
 from planc_vocabulary.measures import MEASURES_BY_LABEL
 
+WORKLOADS = "workloads of the runs"
+"""The hidden name under which a scope holds the workloads, with the settings of each `run`."""
 LINE_WINDOW = "window of the line"
 """The hidden name under which a scope holds the window for the measures that have none."""
 
@@ -82,7 +84,8 @@ class RequestsOf(Expr):
         from planc_runtime.plan.sent_requests import SentRequests
 
         scope.system().require_declared_load()
-        return SentRequests.of(self.workload.name, scope.names["history"].operations)
+        runs, history = scope.names[WORKLOADS], scope.names["history"]
+        return SentRequests.of(self.workload.name, runs, history.operations)
 
     def describe(self) -> str:
         return f"{self.workload.name}.requests"

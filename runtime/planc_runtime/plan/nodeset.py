@@ -260,7 +260,7 @@ def _of_mapping(value: Mapping[Any, Any], key: Any) -> Any:
         return value[key.lower()]
     if isinstance(value, Row):
         raise NoColumn(f"the query has no column {key!r}; there is {', '.join(value)}")
-    if {"outcome", "error"} <= value.keys():
+    if {"outcome", "error"} <= value.keys() and value["outcome"] != "ok":
         # This is the result of a failed call, so the cause is more useful than the list of keys.
         raise Missing(f"there is no {key!r}; the call ended {value['outcome']}: {value['error']}")
     raise Missing(f"there is no {key!r}; there is {', '.join(map(str, value)) or 'nothing'}")

@@ -2,15 +2,22 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from typing import Any
+from urllib.parse import urlsplit
 
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import FLOW, kind_of
+from planc_runtime.plan.builtin_functions import reads_cookie
+from planc_runtime.plan.compound_expr import deep_value
+from planc_runtime.plan.entities import Client, Workload
+from planc_runtime.plan.requests import NOTHING, Http
+from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.written_cells import inserted_text
 
-_STATUS = re.compile(r"(?:HTTP )?([1-5]\d\d)\b")
-"""The history has a status only at the start of the error of an operation that is not ok."""
+_SENT_FIELDS = {"method": "method", "path": "path", "query": "path", "json": "json", "text": "body"}
+"""The part of a declared request from which each field is computed."""
 
 
 class SentRequests(Sequence[Any], list[Any]):  # type: ignore[misc]
@@ -18,23 +25,33 @@ class SentRequests(Sequence[Any], list[Any]):  # type: ignore[misc]
 
     is_lazy = True
 
-    def __init__(self, operations: Sequence[Operation]) -> None:
+    def __init__(self, client: Client | None, operations: Sequence[Operation]) -> None:
+        self._client = client
         self._operations = operations
 
     @classmethod
-    def of(cls, workload: str, operations: Sequence[Operation]) -> SentRequests:
-        """A flow is no request, but each of its calls is one."""
-        return cls([o for o in operations if o.workload == workload and kind_of(o) != FLOW])
+    def of(
+        cls, name: str, runs: Sequence[Workload], operations: Sequence[Operation]
+    ) -> SentRequests:
+        """A flow is no request, but each of its calls is one.
+
+        The history does not say which client has sent a request, if the runs had different ones.
+        """
+        clients = {each.client for each in runs if each.name == name}
+        own = [o for o in operations if o.workload == name and kind_of(o) != FLOW]
+        return cls(clients.pop() if len(clients) == 1 else None, own)
 
     def __len__(self) -> int:
         return len(self._operations)
 
     def __iter__(self) -> Iterator[Any]:
-        return map(_record, self._operations)
+        return (_Record(self._client, each) for each in self._operations)
 
     def __getitem__(self, index: Any) -> Any:
         found = self._operations[index]
-        return SentRequests(found) if isinstance(index, slice) else _record(found)
+        if isinstance(index, slice):
+            return SentRequests(self._client, found)
+        return _Record(self._client, found)
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, list) and len(self) == len(other) and list(self) == list(other)
@@ -51,16 +68,49 @@ class SentRequests(Sequence[Any], list[Any]):  # type: ignore[misc]
         return f"a list of {len(self):,} requests"
 
 
-def _record(operation: Operation) -> dict[str, Any]:
-    status = _STATUS.match(operation.error or "")
-    return {
-        "operation": operation.f,
-        "outcome": operation.outcome.value,
-        "code": int(status[1]) if status else None,
-        "error": operation.error,
-        "node": operation.display_node,
-        "at": operation.invoked,
-        "latency": operation.latency,
-        "arguments": list(operation.args),
-        "value": operation.value,
-    }
+class _Record(dict[str, Any]):
+    """One request. What was sent is computed again from its arguments, if a plan reads it."""
+
+    __slots__ = ("_declared",)
+
+    def __init__(self, client: Client | None, operation: Operation) -> None:
+        super().__init__(
+            operation=operation.f,
+            outcome=operation.outcome.value,
+            error=operation.error,
+            node=operation.display_node,
+            at=operation.invoked,
+            latency=operation.latency,
+            arguments=list(operation.args),
+            value=operation.value,
+        )
+        declared = self._declared = None if client is None else client.operations.get(operation.f)
+        is_http = declared is not None and isinstance(declared.action, Http)
+        if operation.code is not None or is_http or (client and client.over == "grpc"):
+            self["code"] = self["status"] = operation.code
+
+    def __contains__(self, name: object) -> bool:
+        if name in _SENT_FIELDS and name not in self.keys():
+            self._add_sent_field(str(name))
+        return super().__contains__(name)
+
+    def _add_sent_field(self, name: str) -> None:
+        """A field stays absent if it depends on more than the arguments, as on a cookie."""
+        if self._declared is None or not isinstance(request := self._declared.action, Http):
+            return
+        scope = Scope(dict(zip(self._declared.parameters, self["arguments"], strict=True)))
+        source = getattr(request, _SENT_FIELDS[name])
+        if reads_cookie(source):
+            return
+        with suppress(Missing):
+            if name == "method":
+                self[name] = inserted_text(source, scope).upper()
+            elif name in ("path", "query"):
+                self[name] = getattr(urlsplit(inserted_text(source, scope)), name)
+            elif name == "json" and request.body is None:
+                self[name] = None if source is NOTHING else deep_value(source, scope)
+            elif name == "text" and request.json is NOTHING:
+                self[name] = "" if source is None else inserted_text(source, scope)
+
+    def __reduce__(self) -> tuple[type[dict[str, Any]], tuple[dict[str, Any]]]:
+        return dict, ({name: self[name] for name in (*self, *_SENT_FIELDS) if name in self},)

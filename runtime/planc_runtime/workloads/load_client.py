@@ -132,6 +132,20 @@ class Scheduler(Protocol):
         """Offer no more operations, and let those in flight finish."""
 
 
+class _OkCompletions(dict[tuple[str | None, Any], Completion]):
+    """The completion that all ok operations with one node and one code share.
+
+    The fast path gives the code as the bytes of the response, which are empty if it has none.
+    """
+
+    def __missing__(self, key: tuple[str | None, Any]) -> Completion:
+        node, code = key
+        if isinstance(code, bytes):
+            code = int(code) if code else None
+        found = self[key] = Completion(Outcome.OK, None, node, code=code)
+        return found
+
+
 class Client:
     """One logical client, with at most one operation in flight."""
 
@@ -147,7 +161,7 @@ class Client:
         "_index",
         "_needs_replies",
         "_next",
-        "_ok_completion",
+        "_ok_completions",
         "_op",
         "_process",
         "_run",
@@ -175,11 +189,9 @@ class Client:
         self._process = next(run.processes)
         self._op: GeneratedOperation
         self._index = 0
-        self._ok_completion = Completion(Outcome.OK)
+        self._ok_completions = _OkCompletions()
         self._ending = Completion()
-        """Cached completion records for ok and other outcomes. Most operations repeat the last
-        one.
-        """
+        """The completion of the last operation that was not ok, which the next often repeats."""
         self.served_ok = 0
         """Operations that ended ok."""
         self._sender: FastSender
@@ -280,7 +292,7 @@ class Client:
         """
         run, scheduler, clock, senders = self._run, self._scheduler, self._clock, self._senders
         choose, go_on, needs_replies = run.arguments.kind, run.columns.go_on, self._needs_replies
-        load, most = run.load, run.spec.most
+        load, most, ok_completions = run.load, run.spec.most, self._ok_completions
 
         def on_data(data: bytes) -> bool:
             sender = self._sender
@@ -288,7 +300,10 @@ class Client:
                 value = sender.value(data, sender.args)
             except Exception:
                 return False
-            connection = sender.connection
+            connection, ending = (
+                sender.connection,
+                ok_completions[sender.node, data[sender.code_at]],
+            )
             now = clock()
             if (
                 now >= scheduler.until
@@ -298,11 +313,9 @@ class Client:
                 or not sender.sticky
             ):
                 connection.idle = True
-                self._complete_ok(value, sender.node)
+                self._complete_ok(value, ending)
                 return True
             try:
-                if (ending := self._ok_completion).node != sender.node:
-                    ending = self._ok_completion = Completion(Outcome.OK, None, sender.node)
                 kind, process = choose(), self._process
                 args = kind.arguments(process)
                 self._index = go_on(self._index, now, ending, value, kind.invocation, process, args)
@@ -330,20 +343,14 @@ class Client:
 
         return on_data
 
-    def _complete_ok(
-        self, value: Any, node: str | None, extra: dict[str, Any] | None = None
-    ) -> None:
+    def _complete_ok(self, value: Any, ending: Completion) -> None:
         """Record an operation that ended ok."""
-        now, ending = self._clock(), self._ok_completion
-        if extra:
-            ending = Completion(Outcome.OK, None, node, extra=extra)
-        elif ending.node != node:
-            ending = self._ok_completion = Completion(Outcome.OK, None, node)
+        now = self._clock()
         try:
             self._end(self._index, now, ending, value)
             self.served_ok += 1
             if self._needs_replies:
-                reply = Reply(Outcome.OK, value, node=node)
+                reply = Reply(Outcome.OK, value, node=ending.node)
                 self._run.arguments.ended(self._op, self._process, reply)
             self._scheduler.idle(self, now)
         except Exception as error:
@@ -355,12 +362,13 @@ class Client:
         After an unknown outcome, the operation may still take effect, so the client continues under
         a new process number.
         """
-        outcome = reply.outcome
+        outcome, code = reply.outcome, reply.fields.get("code")
         if outcome is Outcome.OK:
-            self._complete_ok(reply.value, reply.node, reply.extra)
+            ok = self._ok_completions[reply.node, code]
+            self._complete_ok(reply.value, ok._replace(extra=reply.extra) if reply.extra else ok)
             return
         run, now, ending = self._run, self._clock(), self._ending
-        latest = Completion(outcome, reply.error, reply.node, reply.error_class, reply.extra)
+        latest = Completion(outcome, reply.error, reply.node, reply.error_class, reply.extra, code)
         if latest != ending:
             ending = self._ending = latest
         try:

@@ -43,7 +43,8 @@ class FlowJournal:
         self._index = self._begin(self._invocations[operation], self._process, args, now, now)
 
     def end(self, reply: Reply, now: float) -> None:
-        completion = (reply.outcome, reply.error, reply.node, reply.error_class, reply.extra)
+        code = reply.fields.get("code")
+        completion = (reply.outcome, reply.error, reply.node, reply.error_class, reply.extra, code)
         if self._completion != completion:
             self._completion = Completion(*completion)
         self._end(self._index, now, self._completion, reply.value)

@@ -133,7 +133,7 @@ async def sample_condition(
     if quiet is not None:
         view = HypotheticalView(context.view)
         scope = Scope(
-            {"history": context.history},
+            context.hidden_names,
             view,
             since,
             strict_types=True,

@@ -15,6 +15,8 @@ from typing import Any
 
 from planc_runtime.engine.state.cluster_view import ClusterView, Reader
 from planc_runtime.history.history import History
+from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.expectations import WORKLOADS
 from planc_runtime.plan.expr import AsyncExpr, Expr, subexpressions
 from planc_runtime.plan.nodeset import NodeView
 from planc_runtime.plan.scope import LazyRandom, Scope
@@ -43,10 +45,16 @@ class EvalContext:
     """See `Scope.warn`."""
     allow_time: Callable[[float], None]
     """See `TimeLimit.allow`."""
+    workloads: Sequence[Workload] = ()
+    """See `RunPhases.workloads`."""
     poll: Callable[[Iterable[StatusRead], float], Awaitable[None]] | None = None
     """See `Observer.refresh`. It is None in the contexts that the observer itself uses."""
     executions: Counter[Hashable] = field(default_factory=Counter)
     """How often each line has run."""
+
+    @property
+    def hidden_names(self) -> dict[str, Any]:
+        return {"history": self.history, WORKLOADS: self.workloads}
 
     @contextmanager
     def executing(self, line: Hashable) -> Iterator[None]:
@@ -96,7 +104,7 @@ class EvalContext:
         names: Mapping[str, Any] = MappingProxyType({}),
     ) -> Scope:
         """Return the scope for one evaluation, with optional additional variables."""
-        names = {"history": self.history, **STEP_NAMES.get(), **names}
+        names = {**self.hidden_names, **STEP_NAMES.get(), **names}
         draws = rng or LazyRandom(partial(self.line_rng, "draws"))
         readings = dict(_FETCHED.get()[1])
         return Scope(names, self.view, self.now(), draws, tuple(taken), readings, warn=self.warn)

@@ -81,6 +81,7 @@ def build_state(
         observations.polled.wait,
         recorder.remark,
         time_limit.allow,
+        phases.workloads,
     )
     return RunState(
         config,
