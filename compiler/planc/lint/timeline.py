@@ -7,6 +7,7 @@ randomness or on the run (`pick`, `repeat every`, `when`, random times) has no t
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
@@ -17,6 +18,7 @@ from planc.model.timeline import BRANCHES, LOOPS, Constants, Timed, timed_statem
 from planc.vocabulary import FAULTS
 from planc_vocabulary.faults import HEALING_FAULTS
 
+_MIRRORED = {"<": ">", "<=": ">=", ">": "<", ">=": "<=", "==": "==", "!=": "!="}
 READ_AT_THE_END = (
     "no-lost-writes", "replicas-equal", "set-total", "counter-total", "queue-total",
     "at-least-once", "exactly-once",
@@ -140,6 +142,18 @@ class StaticTimeline:
             for each in self.checks
             if isinstance(each.part, m.Expect) and isinstance(each.part.expectation, kind)
         ]
+
+    @cached_property
+    def limits(self) -> list[tuple[m.Expect, m.ExpectMeasure]]:
+        """The limits on measures that must hold, including those that `and` joins in one line."""
+        found = []
+        for statement, expectation, _ in self.expectations(m.Item):
+            if isinstance(expectation, m.ExpectMeasure):
+                found.append((statement, expectation))
+            elif isinstance(expectation, m.ExpectCondition):
+                limits = _limits_in(expectation.condition, expectation.window)
+                found += [(statement, each) for each in limits]
+        return found
 
     @cached_property
     def calls_user_code(self) -> bool:
@@ -316,3 +330,16 @@ def _due(ramp: m.Rate | None, rate: float | None, seconds: float | None) -> floa
         return None
     inside = min(seconds, over)
     return start * inside + (rate - start) * inside**2 / (2 * over) + rate * max(0, seconds - over)
+
+
+def _limits_in(condition: m.Expression, window: m.Window | None) -> Iterator[m.ExpectMeasure]:
+    """`window` is that of the line, which applies to the measures that have none."""
+    match condition:
+        case m.Operator(op="and", operands=operands):
+            for each in operands:
+                yield from _limits_in(each, window)
+        case m.Operator(op=op, operands=(left, right)) if op in _MIRRORED:
+            for subject, form, value in ((left, op, right), (right, _MIRRORED[op], left)):
+                if isinstance(subject, m.Measure):
+                    own = subject.changed(window=subject.window or window)
+                    yield m.ExpectMeasure(span=condition.span, measure=own, form=form, value=value)

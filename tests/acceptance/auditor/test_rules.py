@@ -279,6 +279,23 @@ def test_any_condition_must_come_true_within_its_bound(tmp_path):
     assert audit(store(tmp_path, "eventually within 9s a == b", **WAITED)).not_audited
 
 
+@pytest.mark.parametrize(
+    "text",
+    [
+        "expect error rate == 0% or availability > 10%",
+        "expect 1 - error rate > 10%",
+        "expect availability > 10% * availability before 1s",
+        "expect availability in 10%..100%",
+        "expect availability on n1 > 99%",
+        "expect all(r.code == 200 for r in load.requests)",
+    ],
+)
+def test_a_measure_in_an_expression_is_listed_as_not_audited(text, tmp_path):
+    found = audit(store(tmp_path, text, HALF_BROKEN))
+
+    assert [each.text for each in found.not_audited] == [text]
+
+
 def test_the_command_lists_what_it_cannot_audit_and_fails_for_a_contradiction(tmp_path, capsys):
     assert main([str(tmp_path)]) == 2
     assert main([str(store(tmp_path, "expect a == b"))]) == 0

@@ -13,7 +13,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from planc import model as m
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
@@ -43,7 +42,7 @@ from planc.lint.rule_inputs import Subject
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
-        for _, expectation, _ in timeline.expectations(m.ExpectMeasure):
+        for _, expectation in timeline.limits:
             measure = expectation.measure
             if measure.name != "latency" or not _is_tail_statistic(measure.stat):
                 continue

@@ -47,10 +47,8 @@ from planc.lint.timeline import READ_AT_THE_END
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
-        expectations = timeline.expectations((m.ExpectHistory, m.ExpectMeasure))  # type: ignore[arg-type]
-        if expectations and all(
-            getattr(each, "property", "") in READ_AT_THE_END for _, each, _ in expectations
-        ):
+        properties = {each.property for _, each, _ in timeline.expectations(m.ExpectHistory)}
+        if properties and properties.issubset(READ_AT_THE_END) and not timeline.limits:
             continue
         for timed_fault in timeline.faults:
             loads = timed_fault.block.loads

@@ -43,7 +43,7 @@ _OUTAGE_FAULTS = (DOWN_KINDS - SELF_HEALING) | FREEZING
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
-        for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
+        for statement, expectation in timeline.limits:
             required = _required_share(expectation)
             if required is not None:
                 for load in timeline.loads:

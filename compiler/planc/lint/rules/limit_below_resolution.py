@@ -48,7 +48,7 @@ _LESS = ("<", "<=")
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
-        for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
+        for statement, expectation in timeline.limits:
             limit = number(expectation.value)
             if limit is None or limit <= 0 or expectation.form not in _LESS:
                 continue

@@ -35,7 +35,7 @@ from planc.lint.timeline import StaticTimeline
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
-        for _, expectation, _ in timeline.expectations(m.ExpectMeasure):
+        for _, expectation in timeline.limits:
             measure = expectation.measure
             needed = _min_samples(measure.stat)
             samples = _operations(timeline, measure) if needed else None

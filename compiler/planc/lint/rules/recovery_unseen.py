@@ -10,7 +10,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from planc import model as m
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
@@ -40,7 +39,7 @@ from planc.lint.timeline import StaticTimeline, TimedFault
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
-        for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
+        for statement, expectation in timeline.limits:
             limit = number(expectation.value)
             if expectation.measure.name != "recovery" or expectation.form not in ("<", "<="):
                 continue

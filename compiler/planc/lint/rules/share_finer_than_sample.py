@@ -35,7 +35,7 @@ from planc.lint.timeline import StaticTimeline
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
-        for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
+        for statement, expectation in timeline.limits:
             allowed = _error_budget(expectation)
             count = _operations(timeline, expectation.measure) if allowed else None
             if allowed and count and allowed * count < 1:

@@ -33,6 +33,8 @@ TYPES = {
     "nodes": "(any 2 of store)",
 }
 """A value of each type."""
+MEASURES = {"measured share": "(availability)", "measured duration": "(max latency)"}
+"""These need a load before them, so no `let` of the plan can name them."""
 KNOWN_ONLY_IN_THE_RUN = "known only in the run"
 FORMS = ("name", "field", "conditional", "operator", "function", KNOWN_ONLY_IN_THE_RUN)
 """The kinds of expressions that take the place of a value."""
@@ -86,6 +88,9 @@ class Slot:
         return plans
 
     def with_type(self, name: str) -> str:
+        if name in MEASURES:
+            start = 'scenario "case" {\n'
+            return self.filled(MEASURES[name]).replace(start, f"{start}run calm for 200ms\n")
         return self.filled("given", f"let given = {TYPES[name]}")
 
 

@@ -16,7 +16,7 @@ from support.documents.blocks import ROOT
 
 from ..comparison import describe, disagreement, expected_of, parsed
 from ..compiled import Observed, Project
-from .cells import FORMS, KNOWN_ONLY_IN_THE_RUN, SAMPLES, TYPES, Slot, slots
+from .cells import FORMS, KNOWN_ONLY_IN_THE_RUN, MEASURES, SAMPLES, TYPES, Slot, slots
 from .positions import LITERALS, all_positions
 
 pytestmark = pytest.mark.process
@@ -109,7 +109,7 @@ def test_an_expression_runs_as_its_value(project: Project, group: str, form: str
 
 
 @pytest.mark.sampled(30)
-@pytest.mark.parametrize("kind", TYPES)
+@pytest.mark.parametrize("kind", [*TYPES, *MEASURES])
 @BY_GROUP
 def test_a_value_of_any_type_is_refused_or_gets_a_verdict(
     project: Project, group: str, kind: str
