@@ -42,11 +42,13 @@ NO_CLAUSES = {
     # Structure, which has no meaning of its own.
     *("file", "broken", "block", "arguments", "parameters", "field", "atom"),
     *("name", "soft_name", "dotted", "plain", "ids", "id", "operation_word", "variable_word"),
-    *("status_word", "replies"),
+    *("status_word", "replies", "mark_name"),
     # Expressions, whose values tests/runtime/plan/test_expr.py checks.
     *("number", "quantity", "text", "true", "false", "none", "list", "record", "interpolation"),
     *("conditional", "binary", "unary", "range_of", "spread", "attribute", "index", "peers"),
-    *("function_call", "function_call_by", "any_call", "all_call"),
+    *("function_call", "function_call_by", "quantifier_call", "named_argument", "key", "slice"),
+    *("comparisons", "trailing_conditional", "tuple_of", "comprehension", "list_comprehension"),
+    *("loop", "unpacking", "pattern_part"),
     # For `planc lint` and `planc diff` only; tests/compiler/lint/test_command.py checks it.
     "allow",
     # For `planc hunt` only; tests/commands/hunt/test_declarations.py checks them.

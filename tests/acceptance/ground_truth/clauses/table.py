@@ -12,7 +12,7 @@ from planc_grammar.build import build_parser
 FOLDER = Path(__file__).parent
 _CHOICE = re.compile(r"<<(.*?)~(.*?)>>")
 _SLOT = re.compile(r"([a-z]+): (.*)")
-_OPTIONAL_PARTS = ("window", "block", "count")
+_OPTIONAL_PARTS = ("window", "period", "block", "count")
 
 _DEFAULTS = {
     "runs": 'python "witness:main"',
