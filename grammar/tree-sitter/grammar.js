@@ -17,11 +17,10 @@ module.exports = grammar({
 
   extras: $ => [/\s/, $.comment],
 
-  // '{' and _window_sentinel are listed only so that the scanner knows where a block or the window
-  // of a measure can start.
+  // '{' is listed only so that the scanner knows where a block can start.
   externals: $ => [
     $._newline, $._row, $.quantity, $.percentile, '{',
-    $._measure_end, $._node_comma, $._window_sentinel, $._error_sentinel,
+    $._measure_end, $._node_comma, $._error_sentinel,
   ],
 
   // Where two expressions adjoin, a space tells planc whether a bracket or a sign continues the
@@ -41,6 +40,7 @@ module.exports = grammar({
     [$.range_of, $._binary_sum],
     [$.spread, $._binary_sum],
     [$.forwarding, $.status_word],
+    [$._any_of_target_set, $.quantifier_call],
     // So does the word after the first one of a measure.
     [$.measured, $.soft_name],
   ],
@@ -416,7 +416,7 @@ module.exports = grammar({
 
     setting_cookies: $ => 'cookies',
 
-    client_token: $ => seq('auth', 'call', $.plain, '(', optional($.arguments), ')'),
+    client_token: $ => prec.dynamic(1, seq('auth', 'call', $.plain, '(', optional($.arguments), ')')),
 
     client_token_once: $ => seq('auth', 'once', 'call', $.plain, '(', optional($.arguments), ')'),
 
@@ -1235,7 +1235,7 @@ module.exports = grammar({
 
     links_of: $ => seq('links', 'of', $.targets),
 
-    _links_to_links: $ => seq('links', $.targets, '->', $.targets),
+    _links_to_links: $ => choice(seq('links', $.targets, '->', $.targets), seq('links', 'from', $.targets, 'to', $.targets)),
 
     links_between: $ => seq('links', 'between', $.targets, 'and', $.targets),
 
@@ -1332,7 +1332,7 @@ module.exports = grammar({
 
     model_python: $ => seq('python', $.text),
 
-    measure: $ => prec.dynamic(1, seq(seq($.measured, optional(seq('of', $.name)), repeat(seq('on', $._population)), optional(choice($._period, $._window_sentinel))), $._measure_end)),
+    measure: $ => prec.dynamic(1, seq(seq($.measured, optional(seq('of', $.name)), repeat(seq('on', $._population)), optional($._period)), $._measure_end)),
 
     measured: $ => choice(
       seq($.percentile, 'latency'),
@@ -1417,7 +1417,7 @@ module.exports = grammar({
       $.zone_of,
     ),
 
-    _any_of_target_set: $ => seq('any', optional($._count), 'of', $._population),
+    _any_of_target_set: $ => choice(seq('any', optional($._count), 'of', $._population), seq('any', '(', $.arguments, ')', 'of', $._population)),
 
     each_of: $ => seq('each', 'of', $._population),
 

@@ -68,11 +68,10 @@ module.exports = grammar({
 
   extras: $ => [/\\s/, $.comment],
 
-  // '{' and _window_sentinel are listed only so that the scanner knows where a block or the window
-  // of a measure can start.
+  // '{' is listed only so that the scanner knows where a block can start.
   externals: $ => [
     $._newline, $._row, $.quantity, $.percentile, '{',
-    $._measure_end, $._node_comma, $._window_sentinel, $._error_sentinel,
+    $._measure_end, $._node_comma, $._error_sentinel,
   ],
 
   // Where two expressions adjoin, a space tells planc whether a bracket or a sign continues the
@@ -92,6 +91,7 @@ module.exports = grammar({
     [$.range_of, $._binary_sum],
     [$.spread, $._binary_sum],
     [$.forwarding, $.status_word],
+    [$._any_of_target_set, $.quantifier_call],
     // So does the word after the first one of a measure.
     [$.measured, $.soft_name],
   ],
@@ -198,7 +198,13 @@ class _Printer:
                 name = self.name_of(each, rule) if isinstance(each, Named) else ""
                 if name and name not in emitted and name not in _HANDWRITTEN:
                     emitted.add(name)
-                    yield _definition(name, self.text(_without_alias(each)))
+                    yield _definition(name, self.forms(name, rule))
+
+    def forms(self, name: str, rule: Rule) -> str:
+        """Return the alternatives of a rule that share a name, as the two of `any_of` do."""
+        named = (each for each in rule.alternatives if isinstance(each, Named))
+        parts = tuple(each.part for each in named if self.name_of(each, rule) == name)
+        return self.text(parts[0] if len(parts) == 1 else Choice(parts))
 
     def is_only_named(self, rule: Rule) -> bool:
         """Return whether a rule has one alternative, aliased to its own name (`fault`)."""
@@ -290,8 +296,9 @@ def _definition(name: str, body: str) -> str:
     built for each place of an expression, and the generator needs many minutes.
     """
     if name == "measure":
-        window = body.replace("$._period", "choice($._period, $._window_sentinel)")
-        body = f"prec.dynamic(1, seq({window}, $._measure_end))"
+        body = f"prec.dynamic(1, seq({body}, $._measure_end))"
+    elif name == "client_token":
+        body = f"prec.dynamic(1, {body})"  # Otherwise `call` is read as the name of a user.
     elif name == "measured_nodes":
         body = "seq($._population, repeat(seq(alias($._node_comma, ','), $._population)))"
     return f"    {name}: $ => {body},\n"

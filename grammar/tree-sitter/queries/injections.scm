@@ -1,5 +1,5 @@
 ((comment) @injection.content
   (#set! injection.language "comment"))
 
-(binary "matches" (text (content) @injection.content)
+(comparisons "matches" . (text (content) @injection.content)
   (#set! injection.language "regex"))

@@ -8,7 +8,7 @@
 #include <string.h>
 
 // In the order of `externals` in grammar.js.
-enum Token { NEWLINE, ROW, QUANTITY, PERCENTILE, BRACE, MEASURE_END, NODE_COMMA, WINDOW_SENTINEL, ERROR_SENTINEL };
+enum Token { NEWLINE, ROW, QUANTITY, PERCENTILE, BRACE, MEASURE_END, NODE_COMMA, ERROR_SENTINEL };
 
 void *tree_sitter_plan_external_scanner_create(void) { return NULL; }
 void tree_sitter_plan_external_scanner_destroy(void *payload) { (void)payload; }
@@ -176,7 +176,7 @@ static bool next_word_is(TSLexer *lexer, const char *wanted) {
 
 // A measure takes every word that can continue it. Its last word can also be a name, which a
 // bracket, a field or the `=` of an argument continues.
-static bool continues_measure(TSLexer *lexer, const bool *valid) {
+static bool continues_measure(TSLexer *lexer) {
   static const char *const windows[] = {"during", "outside", "before", "after", "between", NULL};
   char word[9];
   int32_t first = lexer->lookahead;
@@ -184,7 +184,6 @@ static bool continues_measure(TSLexer *lexer, const bool *valid) {
     advance(lexer);
     return lexer->lookahead != first;
   }
-  if (!valid[WINDOW_SENTINEL]) return false;
   read_word(lexer, word, sizeof word);
   if (strcmp(word, "in") == 0) return next_word_is(lexer, "bytes");
   if (strcmp(word, "over") == 0) return next_word_is(lexer, "time");
@@ -200,7 +199,7 @@ static bool scan_measure_end(TSLexer *lexer, const bool *valid) {
     lexer->mark_end(lexer);
     return take(lexer, NODE_COMMA);
   }
-  return !continues_measure(lexer, valid) && take(lexer, MEASURE_END);
+  return !continues_measure(lexer) && take(lexer, MEASURE_END);
 }
 
 bool tree_sitter_plan_external_scanner_scan(void *payload, TSLexer *lexer, const bool *valid) {

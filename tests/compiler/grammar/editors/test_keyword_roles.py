@@ -19,6 +19,8 @@ from planc_grammar.keywords import load_keywords
 REGENERATE = "run `python -m planc_grammar.editors` and commit what it writes"
 KEYWORDS = {word for word in LITERALS if word.isalpha()}
 """The keywords of the compiler's parser."""
+AFFIXES = {"starts", "ends"}
+"""They are operators only together with `with`, which is one token."""
 
 
 @pytest.mark.parametrize("path", files(), ids=lambda path: path.name)
@@ -52,7 +54,7 @@ def test_every_keyword_has_one_role() -> None:
 def test_tree_sitter_knows_the_keywords() -> None:
     grammar = (TREE_SITTER / "grammar.js").read_text()
     rules = grammar.partition("  rules: {")[2]
-    assert set(re.findall(r"'([a-z]+)'", rules)) == KEYWORDS
+    assert set(re.findall(r"'([a-z]+)'", rules)) == KEYWORDS | AFFIXES
     query = (TREE_SITTER / "queries/highlights.scm").read_text()
     alone = dict(re.findall(r"    (\w+): \$ => '([a-z]+)',", rules))
     coloured = set(re.findall(r'"([a-z]+)"', query))
@@ -64,7 +66,7 @@ def test_textmate_knows_the_keywords() -> None:
     grammar = json.loads((TEXTMATE / "plan.tmLanguage.json").read_text())
     found: set[str] = set()
     _collect(grammar["repository"], found)
-    assert found == KEYWORDS
+    assert found == KEYWORDS | AFFIXES
 
 
 def _collect(part: object, found: set[str]) -> None:
