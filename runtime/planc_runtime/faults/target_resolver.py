@@ -13,6 +13,7 @@ from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopolog
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.comparisons import Range
+from planc_runtime.plan.expectations import settled
 from planc_runtime.plan.expr import Expr, NamedValue, describe, subexpressions, value_of
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.node_targets import (
@@ -183,7 +184,9 @@ def _members(target: Any, scope: Scope) -> Iterator[Any]:
 
 def drawn(amount: Any, rng: Random) -> Any:
     """Return a parameter, drawing it at random if it is a range."""
-    return rng.uniform(amount.low, amount.high) if isinstance(amount, Range) else amount
+    if isinstance(amount, Range):
+        return rng.uniform(settled(amount.low), settled(amount.high))
+    return settled(amount)
 
 
 def seconds_of(duration: Any, context: Evaluator, rng: Random) -> float | None:

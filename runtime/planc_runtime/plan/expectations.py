@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, Literal, Protocol
+from typing import Any, Literal, Protocol, SupportsFloat, cast
 
 from planc_runtime.history.windows import (
     Edge,
@@ -38,6 +38,18 @@ class MeasureValue:
     """The base of `Estimate`, which only a scenario with measures has to import."""
 
     __slots__ = ()
+
+
+def settled(value: Any) -> Any:
+    """Return a value with a plain number for each measure in it, for a use outside the plan.
+
+    Raises Undecided if a measure is known only as an interval.
+    """
+    if isinstance(value, MeasureValue):
+        return float(cast("SupportsFloat", value))
+    if type(value) is dict:
+        return {key: settled(each) for key, each in value.items()}
+    return [settled(each) for each in value] if type(value) is list else value
 
 
 class RunExpectation(Expr):

@@ -58,6 +58,7 @@ client api {
     call ping()
     call make()
   }
+  note(v)    POST "/note" json { share: v }
   lead()     GET "/lead"
   resign()   GET "/resign"
   spin()     GET "/spin"
@@ -198,3 +199,19 @@ def test_cpu_tells_a_spinning_node_from_an_idle_one(tmp_path: Path) -> None:
     summary = run_plan(tmp_path, plan, backend="local", files={"app.py": APP}).summary
 
     assert [each.result for each in summary.expectations][:3] == ["passed", "passed", "failed"]
+
+
+@pytest.mark.parametrize(
+    "use",
+    [
+        "crash n2 for 100 * max latency",
+        "let slowest = max latency\n slow links of n2 by slowest..2 * slowest for 1s",
+        "call api.note(availability)",
+        "let shares = [availability]\n call api.note({ all: shares })",
+    ],
+)
+def test_a_fault_or_a_request_gets_a_plain_number(use: str, tmp_path: Path) -> None:
+    allowed = 'allow idle-faults "only the statement is tested"\n'
+    summary = summary_of(f"{allowed}{RUN}{use}\n expect n1.running", tmp_path)
+
+    assert summary.verdict == "passed", summary.because

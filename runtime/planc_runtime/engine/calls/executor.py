@@ -62,6 +62,7 @@ from planc_runtime.interfaces.reply_class import BUSY_STATUSES, ReplyClass
 from planc_runtime.plan.cell_texts import with_argument_texts
 from planc_runtime.plan.entities import Client, Schedule
 from planc_runtime.plan.excerpts import excerpt
+from planc_runtime.plan.expectations import settled
 from planc_runtime.plan.expr import cell_texts_of, evaluate
 from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.location import SourceLocation
@@ -253,7 +254,7 @@ class CallExecutor:
 
     async def _values(self, args: Sequence[Any]) -> Sequence[Any]:
         scope = self.context.scope()
-        values = [await evaluate(argument, scope) for argument in args]
+        values = [settled(await evaluate(argument, scope)) for argument in args]
         return with_argument_texts(values, [cell_texts_of(each, scope) for each in args])
 
     async def _invoke(

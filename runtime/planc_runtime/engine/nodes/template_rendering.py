@@ -13,6 +13,7 @@ from planc_runtime.plan.builtin_functions import Peers
 from planc_runtime.plan.command_arguments import EachArgument
 from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.compound_expr import Text, deep_value, distinct_names
+from planc_runtime.plan.expectations import settled
 from planc_runtime.plan.expr import describe, value_of
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.written_cells import inserted_text
@@ -102,7 +103,7 @@ def _fill_placeholders(word: str, values: list[tuple[Any, Scope]]) -> list[str]:
 
 def plain(thing: Any, scope: Scope) -> Any:
     """Return a literal of the plan as JSON-like data, expressions evaluated."""
-    return deep_value(thing, scope)
+    return settled(deep_value(thing, scope))
 
 
 def number(thing: Any, scope: Scope | None = None) -> float:
