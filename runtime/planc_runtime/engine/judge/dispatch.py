@@ -27,6 +27,7 @@ from planc_runtime.engine.record.claims import (
     NoGrowth,
     NoRegression,
     Observed,
+    OfFlows,
     Property,
     SearchedLogs,
     Seen,
@@ -57,6 +58,10 @@ def judge_observed(claim: Observed) -> Verdict:
         return claim.verdict
     if isinstance(claim, Looked | Awaited | Watched):
         return judge_condition(claim)
+    if isinstance(claim, OfFlows):
+        from planc_runtime.engine.judge.flows import judge_flows
+
+        return judge_flows(claim)
     from planc_runtime.engine.judge.logs import judge_markers, judge_matches
 
     return judge_matches(claim) if isinstance(claim, SearchedLogs) else judge_markers(claim)

@@ -82,14 +82,14 @@ class LoadRunner:
         ).subscribed(workloads)
 
     def check_flows(self, workloads: Sequence[Workload], since: float) -> None:
-        """Record the verdicts on the steps of the flows that have run since a time."""
+        """Record the claims of the steps of the flows that have run since a time."""
         if any(any(sent_flows(each)) for each in workloads):
             from planc_runtime.engine.clients.forgotten_keys import mark_forgotten_keys
-            from planc_runtime.engine.loads.flow_judge import FlowJudge
+            from planc_runtime.engine.loads.flow_claims import FlowClaims
 
             history = self.oplog.history.operations
             mark_forgotten_keys(history, self.oplog, self.phases, self.topology)
-            FlowJudge(
+            FlowClaims(
                 self.config,
                 self.recorder,
                 self.oplog,
@@ -99,7 +99,7 @@ class LoadRunner:
                 self.controls,
                 workloads,
                 since,
-            ).record_verdicts()
+            ).record()
 
     async def drive_workload(
         self,

@@ -14,10 +14,12 @@ from typing import Any, Literal
 
 from planc_runtime.checkers.log_patterns import Markers, Matches
 from planc_runtime.engine.record.facts import ClientFacts, Progress
+from planc_runtime.history.operation import Operation
 from planc_runtime.history.scraped_metric import ScrapedMetric
 from planc_runtime.history.verdict import Concern, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.exchange import Exchange
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 CLAIMS_OUTAGE = "claims_outage"
 """The data key of a measure that would have failed if the system had recovered."""
@@ -168,7 +170,108 @@ class SearchedMarkers:
     faults: int
 
 
-Observed = Seen | Looked | Awaited | Watched | SearchedLogs | SearchedMarkers
+@dataclass(frozen=True, slots=True)
+class StoppedFlow:
+    """A flow that has missed a deadline, or has ended before an `expect`."""
+
+    index: int
+    invoked: float
+    ended: float
+    reply_class: ReplyClass | None
+    may_lack_key: bool
+    """True if it has asked for a key that need not exist."""
+    has_rival: bool = False
+    """True if another operation has changed its key meanwhile."""
+
+
+@dataclass(frozen=True, slots=True)
+class FaultOfFlows:
+    start: float
+    end: float
+    next_through: float | None
+    """The start of the first flow that has got through after it."""
+
+
+@dataclass(frozen=True, slots=True)
+class Unexcused:
+    """A closer look at the stopped flows that no excuse covers."""
+
+    first_error: str | None
+    are_only_slow: bool
+    host_delay: str
+    """How busy the host was, if they are only slow."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Flows:
+    """What the flows of one name have done in one `run`."""
+
+    wanted: str
+    name: str
+    total: int
+    completed: int
+    stopped: tuple[StoppedFlow, ...]
+    faults: tuple[FaultOfFlows, ...]
+    limited: tuple[int, ...] = ()
+    """The indices of the stopped flows that a limit on errors counts, and nothing else explains."""
+    unexcused: Unexcused | None = None
+    requests: tuple[Operation, ...] = ()
+    """Those of the flow that shows a violation."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TimedFlows(Flows):
+    """A `within` in a flow, which some flows have missed."""
+
+    is_competing: bool
+    """True if the clients compete for something that a healthy service may not have to give."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CheckedFlows(Flows):
+    """An `expect` in a flow."""
+
+    wrong: int
+    witness: str
+    """What the first of the wrong flows has seen."""
+    first_error: str | None
+    """That of the first of all flows."""
+    evaluated: int | None
+    """The number of flows in which it was true, if it is in a block that a flow may skip."""
+    has_checked_alternative: bool
+    """True if a `when` guards it, and the flows have checked something else."""
+    rivalled: int
+    """The number of further flows, which planc's own overlaps have disturbed."""
+
+
+@dataclass(frozen=True, slots=True)
+class ResumedFlow:
+    """An `expect` that a flow did not satisfy when planc resumed it after a fault."""
+
+    wanted: str
+    name: str
+    interrupted: int
+    age: float
+    miss: str
+    is_answer: bool
+    is_known_outage: bool
+    requests: tuple[Operation, ...]
+    """The first ones, whose work was accepted, and the last."""
+
+
+@dataclass(frozen=True, slots=True)
+class PerishedFlows:
+    """Interrupted flows whose results do not last, and one of which has not found its result."""
+
+    wanted: str
+    name: str
+    interrupted: int
+    last_request: str
+    error: str | None
+
+
+OfFlows = TimedFlows | CheckedFlows | ResumedFlow | PerishedFlows
+Observed = Seen | Looked | Awaited | Watched | SearchedLogs | SearchedMarkers | OfFlows
 """The claims that contain all their evidence, because the moment of their line does not return."""
 
 

@@ -10,14 +10,14 @@ from __future__ import annotations
 import asyncio
 from collections import defaultdict
 from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import partial
 from itertools import islice
 
-from planc_runtime.checkers.verdicts import inconclusive, violated
 from planc_runtime.engine.clients.flow_remainder import Miss, Remainder, has_work, requests_of
 from planc_runtime.engine.clients.probe_recording import request_of
 from planc_runtime.engine.loads.flow_expectations import flow_checks, flows_of, with_same_flows
+from planc_runtime.engine.record.claims import PerishedFlows, ResumedFlow
 from planc_runtime.engine.record.recovery import (
     Untestable,
 )
@@ -32,15 +32,12 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import STOPPED_AT, verb_of
-from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.flows import FlowExpect
 from planc_vocabulary.faults import HEALED_BY_START
-from planc_vocabulary.phrases import plural
 from planc_vocabulary.recovery_exemptions import Checked
-from planc_vocabulary.result_kinds import LOST, ResultKind
 
 _MAX_FLOWS, _COMPARED = 500, 3
 _DECIDED = frozenset({ReplyClass.VIOLATED, ReplyClass.REJECTED})
@@ -59,7 +56,7 @@ class InterruptedFlows:
     """A hunt checks after each trial, and a check may have taken a flow's result."""
 
     async def check(self) -> None:
-        """Record a verdict on each `expect` that an interrupted flow can never satisfy."""
+        """Record each `expect` that an interrupted flow can never satisfy."""
         try:
             if not self.faults.all:
                 return
@@ -81,13 +78,13 @@ class InterruptedFlows:
             nodes = self.sender.nodes(workload)
             upstream = self.circumstances.of_nodes(nodes, Checked.FLOW, with_workers=True)
             if not self.circumstances.skips(upstream, _subject_of(rest)):
-                await self._judge(rest, stopped, flows)
+                await self._examine(rest, stopped, flows)
 
-    def _record(self, check: FlowExpect, verdict: Verdict | None) -> None:
-        if verdict is not None:
-            self.recorder.record_expectation(check.location, verdict.wanted, verdict)
+    def _record(self, check: FlowExpect, claim: ResumedFlow | PerishedFlows | None) -> None:
+        if claim is not None:
+            self.recorder.record_at_once(check.location, claim.wanted, claim)
 
-    async def _judge(
+    async def _examine(
         self, rest: Remainder, stopped: Sequence[Operation], flows: Sequence[Operation]
     ) -> None:
         history = self.oplog.history.operations
@@ -97,12 +94,12 @@ class InterruptedFlows:
             if rest.is_superseded(flow, history) or await self._resume(rest, flow) is None:
                 continue
             if await self._perishes(rest, flow, flows):
-                self._record(rest.check(), self._undecided(rest, sample))
+                self._record(rest.check(), self._perished(rest, sample))
                 return
             resume = partial(self._resume, rest, flow)
             is_final = partial(self._is_known_outage, rest)
             if miss := await self.retries.lasting(resume, self.retries.default, is_final=is_final):
-                self._record(rest.check(miss), self._lost(rest, flow, miss, len(stopped)))
+                self._record(rest.check(miss), self._resumed(rest, flow, miss, len(stopped)))
                 return
 
     def _is_known_outage(self, rest: Remainder, miss: Miss | None) -> bool:
@@ -141,34 +138,28 @@ class InterruptedFlows:
                 return True
         return False
 
-    def _undecided(self, rest: Remainder, stopped: Sequence[Operation]) -> Verdict | None:
-        """Judge flows whose results are gone anyway by the last answer that they got themselves."""
-        text = (
-            f"the results of `{rest.name}` do not last, so planc cannot tell whether "
-            f"{plural(len(stopped), 'interrupted flow')} lost accepted work"
-        )
+    def _perished(self, rest: Remainder, stopped: Sequence[Operation]) -> PerishedFlows | None:
+        """Of flows whose results are gone anyway, only their own last answers say something."""
         for flow in stopped:
             last = requests_of(flow, self.oplog.history.operations)[-1]
             if last.reply_class in (ReplyClass.NOT_FOUND, ReplyClass.ABSENT):
-                measured = f"{text}; `{last.f}` of one ended with {last.error}"
-                verdict = inconclusive(describe(rest.check().condition), measured)
-                return replace(verdict, kind=ResultKind.FLOWS_STOPPED)
+                wanted = describe(rest.check().condition)
+                return PerishedFlows(wanted, rest.name, len(stopped), last.f, last.error)
         self.circumstances.leave_unchecked(Untestable("results expire"), _subject_of(rest))
         return None
 
-    def _lost(self, rest: Remainder, flow: Operation, miss: Miss, stopped: int) -> Verdict:
-        wanted = describe(rest.check(miss).condition)
-        measured = (
-            f"a fault stopped {plural(stopped, f'`{rest.name}` flow')} whose work was accepted; "
-            f"{self.phases.now() - flow.invoked:.0f} s after one of them began, {miss.text}"
-        )
-        if not miss.is_answer:
-            if self._is_known_outage(rest, miss):
-                measured += "; the wait ended early, because the service has not recovered"
-            return replace(inconclusive(wanted, measured), kind=ResultKind.FLOWS_STOPPED)
+    def _resumed(self, rest: Remainder, flow: Operation, miss: Miss, stopped: int) -> ResumedFlow:
         requests = requests_of(flow, self.oplog.history.operations)
-        proof = [*requests[:-1][: rest.start], requests[-1]]
-        return violated(wanted, measured, proof, culprits={proof[0].index}, mark=LOST, symptom=LOST)
+        return ResumedFlow(
+            describe(rest.check(miss).condition),
+            rest.name,
+            stopped,
+            self.phases.now() - flow.invoked,
+            miss.text,
+            miss.is_answer,
+            self._is_known_outage(rest, miss),
+            (*requests[:-1][: rest.start], *requests[-1:]),
+        )
 
 
 def _subject_of(rest: Remainder) -> str:

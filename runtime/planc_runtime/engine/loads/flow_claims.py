@@ -1,4 +1,4 @@
-"""The checks of the flows that one `run` has sent: their deadlines and their `expect` steps."""
+"""The claims of the flows that one `run` has sent: their deadlines and their `expect` steps."""
 
 from __future__ import annotations
 
@@ -8,19 +8,20 @@ from functools import cached_property, partial
 
 from planc_runtime.engine.clients.flow_remainder import requests_of
 from planc_runtime.engine.control_hooks import ControlHooks, FlowCheck
-from planc_runtime.engine.loads.flow_deadlines import Deadline, deadline_verdict, flow_deadlines
+from planc_runtime.engine.judge.flows import unexcused_flows, unexplained_flows
+from planc_runtime.engine.loads.flow_deadlines import Deadline, flow_deadlines, timed_flows
 from planc_runtime.engine.loads.flow_expectations import (
-    ALL_TOO_SLOW,
-    IsLimited,
     are_judged_later,
+    checked_flows,
     flow_checks,
-    flow_verdict,
     flows_of,
+    own_requests,
     with_same_flows,
 )
 from planc_runtime.engine.loads.rival_flows import disturbed_flows
 from planc_runtime.engine.overload.detector import OverloadMonitor
-from planc_runtime.engine.record.claims import Seen, Strength
+from planc_runtime.engine.overload.prompt_errors import prompt_errors
+from planc_runtime.engine.record.claims import CheckedFlows, Strength, TimedFlows, Unexcused
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.fault_periods import fault_periods
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -28,18 +29,16 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
-from planc_runtime.history.verdict import Concern, Result, Verdict
+from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.flows import FlowExpect
 from planc_runtime.plan.location import SourceLocation
-from planc_vocabulary.excuses import LIMITED_ERRORS, RIVAL_FLOW
 from planc_vocabulary.measures import ERROR_MEASURES
-from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 
 
 @dataclass(frozen=True)
-class FlowJudge:
+class FlowClaims:
     config: ScenarioConfig
     recorder: Recorder
     oplog: OperationLog
@@ -50,28 +49,29 @@ class FlowJudge:
     workloads: Sequence[Workload]
     since: float
 
-    def record_verdicts(self) -> None:
+    def record(self) -> None:
         for workload in self.workloads:
-            missed = [e for e in flow_deadlines(workload) if not self._judge_deadline(workload, e)]
+            missed = [e for e in flow_deadlines(workload) if not self._state_deadline(workload, e)]
             for name, check in flow_checks(workload):
                 if not any(each.is_of(check) for each in missed):
-                    self._judge_expect(workload, name, check)
+                    self._state_expect(workload, name, check)
 
     @cached_property
     def _operations(self) -> list[Operation]:
         return [o for o in self.oplog.history if o.invoked >= self.since]
 
-    def _judge_deadline(self, workload: Workload, deadline: Deadline) -> bool:
+    def _state_deadline(self, workload: Workload, deadline: Deadline) -> bool:
         """Return whether the deadline has passed its check."""
         flows = flows_of([workload], deadline.flow, self._operations)
         if any(map(deadline.is_missed_by, flows)):
             rivalled = disturbed_flows(workload, deadline.flow, self.workloads, self._operations)
             periods = fault_periods(self.faults)
-            judge = partial(deadline_verdict, deadline, flows, self._operations, periods, rivalled)
-            return self._record(deadline.step.location, judge, Concern.LIVENESS) is Result.PASSED
+            look = partial(timed_flows, deadline, flows, periods, rivalled)
+            location = deadline.step.location
+            return self._state(location, look, flows, self._operations, Concern.LIVENESS)
         return True
 
-    def _judge_expect(self, workload: Workload, name: str, check: FlowExpect) -> None:
+    def _state_expect(self, workload: Workload, name: str, check: FlowExpect) -> None:
         rivalled = set[int]()
         if self.config.run is Run.STRESS:
             rivalled = disturbed_flows(workload, name, self.workloads, self._operations)
@@ -85,33 +85,56 @@ class FlowJudge:
             alike = with_same_flows(workload, self.phases.workloads)
             flows += [o for o in flows_of(alike, name, self.oplog.history) if o.succeeded]
         periods = fault_periods(self.faults)
-
-        def judge(is_limited: IsLimited) -> Verdict:
-            verdict = flow_verdict(workload, name, check, flows, operations, periods, is_limited)
-            return verdict.excused_by(RIVAL_FLOW.used(len(rivalled)))
-
+        look = partial(
+            checked_flows, workload, name, check, flows, operations, periods, len(rivalled)
+        )
         with self.controls.check(check.location, FlowCheck(workload, name, check)):
-            self._record(check.location, judge, Concern.SAFETY)
+            self._state(check.location, look, flows, operations, Concern.SAFETY)
 
-    def _record(
+    def _state(
         self,
         location: SourceLocation | None,
-        judge: Callable[[IsLimited], Verdict],
+        look: Callable[[], TimedFlows | CheckedFlows],
+        flows: Sequence[Operation],
+        operations: list[Operation],
         concern: Concern,
-    ) -> Result:
-        """Record a verdict, and look again if it relies on a later limit to count its flows."""
+    ) -> bool:
+        """Return whether a claim passes. Look again if it needs a later limit to count flows."""
         recorder = self.recorder
         has_limit = not ERROR_MEASURES.isdisjoint(self.config.declaration.facts.measures)
-        verdict = self._unless_busy(judge(lambda _: has_limit))
-        number = recorder.record_expectation(location, verdict.wanted, verdict, concern).number
+        claim = self._with_details(look(), flows, operations, lambda _: has_limit)
+        finding = recorder.record_at_once(location, claim.wanted, claim, concern)
 
         def look_again() -> None:
-            recorder.see_again(number, location, Seen(self._unless_busy(judge(self._was_limited))))
+            later = self._with_details(look(), flows, operations, self._was_limited)
+            recorder.see_again(finding.number, location, later)
 
+        has_passed = finding.result is Result.PASSED
         takes_measures = self.config.run is not Run.STRESS and self.config.strategy.defect is None
-        if takes_measures and any(each.name == LIMITED_ERRORS.name for each in verdict.excuses):
+        if takes_measures and has_passed and claim.limited:
             recorder.notes.provisional.append(look_again)
-        return verdict.result
+        return has_passed
+
+    def _with_details(
+        self,
+        claim: TimedFlows | CheckedFlows,
+        flows: Sequence[Operation],
+        operations: list[Operation],
+        is_limited: Callable[[Operation], bool],
+    ) -> TimedFlows | CheckedFlows:
+        """Add what is costly to find out, only for the flows for which the judge needs it."""
+        by_index = {o.index: o for o in flows}
+        unexplained = (by_index[each.index] for each in unexplained_flows(claim))
+        claim = replace(claim, limited=tuple(o.index for o in unexplained if is_limited(o)))
+        if not (unexcused := [each.index for each in unexcused_flows(claim)]):
+            return claim
+        first, is_slow = by_index[unexcused[0]], prompt_errors(operations).isdisjoint(unexcused)
+        host_delay = self.overload.explain_delay(self.since) if is_slow else ""
+        if isinstance(claim, TimedFlows):
+            # A poll repeats its request many times, and the last answer says the most.
+            *earlier, last = own_requests(first, operations)
+            claim = replace(claim, requests=(*earlier[:1], last))
+        return replace(claim, unexcused=Unexcused(first.error, is_slow, host_delay))
 
     def _was_limited(self, flow: Operation) -> bool:
         """A limit on one request also judges the flows that an error of that request stopped."""
@@ -119,12 +142,3 @@ class FlowJudge:
             return True
         last = requests_of(flow, self.oplog.history.operations)[-1:]
         return any(each.index in self.phases.limited for each in last)
-
-    def _unless_busy(self, verdict: Verdict) -> Verdict:
-        """Leave a verdict open if only slowness has stopped its flows, and the host was busy."""
-        if verdict.data.get(ALL_TOO_SLOW) and (delay := self.overload.explain_delay(self.since)):
-            measured = f"{verdict.measured}, but {delay}"
-            return replace(
-                verdict, result=Result.INCONCLUSIVE, measured=measured, kind=ResultKind.OVERLOAD
-            )
-        return verdict
