@@ -248,9 +248,9 @@ class Lifecycle:
         if not completed:
             self.interpreter.finish_body(completed=False)
         await self.interpreter.check_invariants()
-        unreached = []
+        restarted = []
         if completed and not self.recorder.has_ended_early:
-            unreached = await self.recovery.check_at_end()
+            restarted = await self.recovery.check_at_end()
             self.reach.record(self.recovery.restarted_nodes.counts())
         if any(each.service.restart.when != "no" for each in self.topology.nodes()):
             await self.crash_loops().check()
@@ -262,7 +262,7 @@ class Lifecycle:
             await self.recovery.commands.verify_passes()
             if self.recorder.has_failed:
                 await self.replica_survey().ask_replicas()
-        self.outcome.conclude(unreached)
+        self.outcome.conclude(restarted)
         if self.recorder.summary.verdict is ScenarioVerdict.FAILED:
             self.recorder.announce_failures()
         with writing(self.config.folder):

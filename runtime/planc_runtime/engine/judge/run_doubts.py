@@ -15,6 +15,7 @@ from planc_runtime.engine.judge.rejected_load import rejected_workloads, tested_
 from planc_runtime.engine.overload.detector import OVERLOAD_SHARE
 from planc_runtime.engine.record.entries import Closed, ServedCall
 from planc_runtime.engine.record.facts import BlockFacts, FaultFacts
+from planc_runtime.engine.record.recovery import Restarted, restart_event
 from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
@@ -50,7 +51,8 @@ class RunDoubts:
         found = list(self._of_run(closed))
         if WITHOUT_SERVICE.isdisjoint(each.kind for each in found):
             found += (Reason(kind=ResultKind.WORKLOAD_REJECTED, text=e) for e in closed.unproven)
-        return list({(e.kind, str(e)): e for e in (*found, *closed.untested)}.values())
+        found += (*closed.untested_logins, *_unasked_nodes(closed.restarted), *closed.untested_pods)
+        return list({(e.kind, str(e)): e for e in found}.values())
 
     def _of_run(self, closed: Closed) -> Iterator[Reason]:
         record, rules, faults = self.record, self.record.rules, self.record.faults
@@ -210,3 +212,31 @@ class RunDoubts:
 def _overlaps(operation: Operation, start: float, end: float) -> bool:
     last = end if operation.completed is None else operation.completed
     return operation.invoked <= end and last >= start
+
+
+def _unasked_nodes(restarted: Sequence[Restarted]) -> Iterator[Reason]:
+    """Yield a reason for each restarted node, or each version, that nothing has tested."""
+    tested = {each.line for each in restarted if each.has_answered}
+    for each in restarted:
+        name = each.node
+        if each.is_bypassed:
+            if not each.is_new_version:
+                continue
+            text = f"no call reached {name} while it ran this version: write `on {name}`"
+        elif each.problem:
+            text = (
+                f"{name} answered no request of the load after "
+                f"{restart_event(each.is_new_version)}, and when planc asked it at the end, "
+                f"{each.problem}; see its log, or let the load run longer"
+            )
+            if not each.served_before:
+                text += "; if only a leader answers, give the client `route leader`"
+        elif each.is_new_version and each.has_ended and each.line not in tested:
+            tested.add(each.line)
+            text = (
+                f"no request reached {name} while it ran this version: keep the version for "
+                "longer under load, with at least one client per node or with `route each`"
+            )
+        else:
+            continue
+        yield Reason(kind=ResultKind.NODE_NOT_ASKED, line=each.line, text=text)

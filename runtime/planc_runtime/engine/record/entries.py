@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from planc_runtime.engine.overload.cpu_waits import Period
 from planc_runtime.engine.record.claims import Claim, Heading, Observed, Strength
 from planc_runtime.engine.record.facts import Fact
-from planc_runtime.engine.record.recovery import Unchecked, Unserved
+from planc_runtime.engine.record.recovery import Restarted, Unchecked, Unserved
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.history.witness import Replica
@@ -319,8 +319,10 @@ class Closed:
     keys_never_found: tuple[str, ...]
     unproven: tuple[str, ...]
     """The operations of loads that were never seen to work."""
-    untested: tuple[Reason, ...]
-    """The logins, nodes and versions that no request has tested."""
+    untested_logins: tuple[Reason, ...]
+    restarted: tuple[Restarted, ...]
+    untested_pods: tuple[Reason, ...]
+    """The replacements of pods that no request has tested."""
     never_worked: bool
     """True if an operation has ended the run by never working."""
     is_partial: bool

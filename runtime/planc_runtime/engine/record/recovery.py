@@ -151,3 +151,24 @@ class Unserved:
     is_stress_run: bool = False
     follows_stress_run: bool = False
     """True if there was no wait, because the stress run had the same outage."""
+
+
+@dataclass(frozen=True, slots=True)
+class Restarted:
+    """The requests that a node has got after one restart, or while it ran one version."""
+
+    node: str
+    line: str
+    is_new_version: bool
+    is_bypassed: bool
+    """True if no load can reach it, and only the other nodes of its cluster got calls."""
+    has_answered: bool
+    has_ended: bool
+    """True if a later restart or change of version has followed."""
+    served_before: bool
+    problem: str
+    """What went wrong when planc asked it at the end."""
+
+
+def restart_event(is_new_version: bool) -> str:
+    return "its change of version" if is_new_version else "its restart"

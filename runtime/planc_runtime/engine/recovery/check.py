@@ -6,6 +6,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
+from planc_runtime.engine.record.recovery import Restarted
 from planc_runtime.engine.recovery.commands import CommandRecovery
 from planc_runtime.engine.recovery.healing import Healings, has_exited
 from planc_runtime.engine.recovery.interrupted_flows import InterruptedFlows
@@ -17,7 +18,6 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.open_claims import OpenClaims
-from planc_runtime.results.summary import Reason
 from planc_runtime.results.verdict_rule import Ending
 from planc_vocabulary.implied_checks import REST_SERVES, WORKS_AGAIN, Has
 
@@ -67,10 +67,10 @@ class Recovery:
 
         return Minorities(self.lasting_errors)
 
-    async def check_at_end(self) -> list[Reason]:
+    async def check_at_end(self) -> list[Restarted]:
         """Judge a run whose faults are healed, and whose expectations have all been evaluated.
 
-        Return a reason for each restarted node that nothing has tested.
+        Return what has been seen of the restarted nodes.
         """
         if self.config.comparison_of:
             return []
@@ -80,7 +80,7 @@ class Recovery:
         await nodes.examine(may_ask=may_ask, given_up=self.recorder.notes.given_up)
         self.recorder.remark(*nodes.remarks())
         await self.claims.after_probes()
-        return list(nodes.reasons())
+        return list(nodes.observed())
 
     async def _check_loads(self) -> None:
         await self.commands.check()

@@ -12,6 +12,7 @@ from planc_runtime.engine.clients.answers import is_read_only, may_block
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.patience import PATIENCE
+from planc_runtime.engine.record.recovery import Restarted, restart_event
 from planc_runtime.engine.recovery.healing import WaitReady
 from planc_runtime.engine.recovery.probes import Probes
 from planc_runtime.engine.recovery.suspects import Suspect, is_served, requests_by_operation
@@ -24,9 +25,8 @@ from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import UNANSWERED
 from planc_runtime.plan.entities import Workload
-from planc_runtime.results.summary import Reached, Reason
+from planc_runtime.results.summary import Reached
 from planc_vocabulary.faults import DAMAGING, HEALED_BY_START, VERSION_CHANGES
-from planc_vocabulary.result_kinds import ResultKind
 
 _FIRST_ANSWER = Schedule(PATIENCE, longest_pause=0.25)
 
@@ -51,9 +51,17 @@ class _Incarnation:
     def is_new_version(self) -> bool:
         return self.fault.kind in VERSION_CHANGES
 
-    @property
-    def event(self) -> str:
-        return "its change of version" if self.is_new_version else "its restart"
+    def observed(self, *, is_bypassed: bool) -> Restarted:
+        return Restarted(
+            self.node.display_name,
+            self.fault.record.line,
+            self.is_new_version,
+            is_bypassed,
+            has_answered=bool(self.answers or self.late),
+            has_ended=self.until < inf,
+            served_before=self.served_before,
+            problem=self.problem,
+        )
 
 
 @dataclass(slots=True)
@@ -213,39 +221,15 @@ class RestartedNodes:
         ):
             yield f"no call reached {name} after its restart; to test it, write `on {name}`"
 
-    def reasons(self) -> Iterator[Reason]:
-        """Yield a reason for each node, or each version, that nothing has tested."""
-        tested = {
-            each.fault.record.line for each in self._incarnations if each.answers or each.late
-        }
-        for each in (each for each in self._bypassed if each.is_new_version):
-            name = each.node.display_name
-            text = f"no call reached {name} while it ran this version: write `on {name}`"
-            yield Reason(kind=ResultKind.NODE_NOT_ASKED, line=each.fault.record.line, text=text)
-        for each in self._incarnations:
-            name, line = each.node.display_name, each.fault.record.line
-            if each.problem:
-                text = (
-                    f"{name} answered no request of the load after {each.event}, and when planc "
-                    f"asked it at the end, {each.problem}; see its log, or let the load run longer"
-                )
-                if not each.served_before:
-                    text += "; if only a leader answers, give the client `route leader`"
-            elif each.is_new_version and each.until < inf and line not in tested:
-                tested.add(line)
-                text = (
-                    f"no request reached {name} while it ran this version: keep the version for "
-                    "longer under load, with at least one client per node or with `route each`"
-                )
-            else:
-                continue
-            yield Reason(kind=ResultKind.NODE_NOT_ASKED, line=line, text=text)
+    def observed(self) -> Iterator[Restarted]:
+        yield from (each.observed(is_bypassed=True) for each in self._bypassed)
+        yield from (each.observed(is_bypassed=False) for each in self._incarnations)
 
     def counts(self) -> Iterator[Reached]:
         """Yield the number of answers of each node after its restarts."""
         for node in dict.fromkeys(each.node for each in self._incarnations):
             own = [each for each in self._incarnations if each.node is node]
-            answers, event = self._answers[node], own[-1].event
+            answers, event = self._answers[node], restart_event(own[-1].is_new_version)
             text = f"{plural(answers, 'answer')} from {node.display_name} after {event}"
             if not answers and own[-1].late:
                 text = f"{node.display_name} was asked only after the scenario"

@@ -21,6 +21,7 @@ from planc_runtime.engine.nodes.start_report import describe_early_exit
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.record.claims import Strength
 from planc_runtime.engine.record.entries import Closed, Stopped
+from planc_runtime.engine.record.recovery import Restarted
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.clerk import Clerk, lag_p99
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -84,7 +85,7 @@ class ScenarioOutcome:
     clients: ClientFactory
     proof: OperationProof
 
-    def conclude(self, unreached: Sequence[Reason] = ()) -> None:
+    def conclude(self, restarted: Sequence[Restarted] = ()) -> None:
         """Close the record, and give the summary its verdict with the explanation."""
         summary, docket = self.recorder.summary, self.recorder.docket
         if docket.ending is not Ending.INTERRUPTED and (void := self._ending_of_backend()):
@@ -102,7 +103,7 @@ class ScenarioOutcome:
 
             discount_unsent_requests(self.faults, self.oplog, self.phases)
         self.clerk.current()
-        docket.append(self._closing(unreached))
+        docket.append(self._closing(restarted))
         self.summarize()
         judge_parts(summary)
         self._explain()
@@ -123,7 +124,7 @@ class ScenarioOutcome:
             return Stopped(Ending.REFUSED, because)
         return None
 
-    def _closing(self, unreached: Sequence[Reason]) -> Closed:
+    def _closing(self, restarted: Sequence[Restarted]) -> Closed:
         notes, line_of = self.recorder.notes, self.recorder.line_of
         of_faults = dict.fromkeys(each.record.line for each in self.faults.all)
         return Closed(
@@ -135,7 +136,9 @@ class ScenarioOutcome:
             ),
             keys_never_found=tuple(self.absent_keys.inconclusive_reasons()),
             unproven=tuple(self.proof.reasons()),
-            untested=(*self.second_logins.reasons(), *unreached, *self._untested_replacements()),
+            untested_logins=tuple(self.second_logins.reasons()),
+            restarted=tuple(restarted),
+            untested_pods=tuple(self._untested_replacements()),
             never_worked=bool(notes.never_worked),
             is_partial=notes.is_partial,
             invariants=tuple(k for k, each in notes.claims.items() if each is Strength.INVARIANT),
