@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from planc_runtime.engine.judge.exposure import OVERLAPS
+from planc_runtime.engine.judge.stress_excuses import excuses_of_stress_run
 from planc_runtime.engine.record.recovery import UNRECOVERED
 from planc_runtime.engine.state.run_notes import UNMEASURED, RunNotes
 from planc_runtime.engine.summary.finished_run import FinishedRun
@@ -21,7 +22,6 @@ from planc_runtime.results.summary import (
     ScenarioVerdict,
 )
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, is_judged, set_verdict
-from planc_vocabulary.excuses import OVERRULED_STRESS, STRESS_ERRORS
 from planc_vocabulary.result_kinds import Excused, ResultKind
 from planc_vocabulary.scenario_runs import Run
 
@@ -87,13 +87,14 @@ def _mention_stress_run(
             e for e in summary.reach if e.condition not in counted
         ]
         summary.remarks = list(dict.fromkeys((*summary.remarks, *stress.notes.remarks)))
-    elif has_passed:
-        busy = f" with {stress.notes.turned_away:,} requests turned away" if overloaded else ""
-        because = stress.summary.because.partition("\n")[0]
-        summary.add_excuse(OVERRULED_STRESS.used(1, busy=busy, because=because))
-    if (errors := stress.notes.errors).total() > declared.errors.total():
-        [(error, _)] = errors.most_common(1)
-        summary.add_excuse(STRESS_ERRORS.used(errors.total(), error=error))
+    for excuse in excuses_of_stress_run(
+        summary.verdict,
+        stress.summary,
+        turned_away=stress.notes.turned_away if overloaded else 0,
+        errors=stress.notes.errors,
+        declared_errors=declared.errors.total(),
+    ):
+        summary.add_excuse(excuse)
     if declared.is_running_system and not has_passed:
         summary.because += "\nthe stress run had sent the same load to this system just before"
 
