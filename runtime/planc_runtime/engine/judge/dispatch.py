@@ -17,6 +17,7 @@ from planc_runtime.engine.judge.needs import Lacking, Need
 from planc_runtime.engine.judge.properties import LOST, PropertyCheck
 from planc_runtime.engine.judge.selection import shared_history, unless_silent
 from planc_runtime.engine.record.claims import (
+    AcrossServices,
     Awaited,
     Claim,
     Compound,
@@ -62,6 +63,10 @@ def judge_observed(claim: Observed) -> Verdict:
         from planc_runtime.engine.judge.flows import judge_flows
 
         return judge_flows(claim)
+    if isinstance(claim, AcrossServices):
+        from planc_runtime.engine.judge.cross_service import judge_across_services
+
+        return judge_across_services(claim)
     from planc_runtime.engine.judge.logs import judge_markers, judge_matches
 
     return judge_matches(claim) if isinstance(claim, SearchedLogs) else judge_markers(claim)

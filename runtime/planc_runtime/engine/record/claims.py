@@ -270,8 +270,36 @@ class PerishedFlows:
     error: str | None
 
 
+@dataclass(frozen=True, slots=True)
+class Polled:
+    """What the polls of an `appears` or an `agrees with` have shown at one place."""
+
+    found: Verdict
+    """What the checker has found in their rows, which the record does not keep."""
+    extension: Extension | None = None
+    still_wrong: int = 0
+    """The number of violations at the end of the extension."""
+
+
+@dataclass(frozen=True, slots=True)
+class AcrossServices:
+    """`appears` or `agrees with`."""
+
+    as_written: Polled
+    nodes: tuple[tuple[str, Polled | None], ...] = ()
+    """The further check of each node that a call may read. None if it did not end."""
+    were_nodes_disturbed: bool = False
+    """True if a fault has made those checks void."""
+    sample: tuple[int, int] | None = None
+    """How many of how many operations were read back, unless all were."""
+    dead_nodes: str = ""
+    """Why a call can never be answered again."""
+
+
 OfFlows = TimedFlows | CheckedFlows | ResumedFlow | PerishedFlows
-Observed = Seen | Looked | Awaited | Watched | SearchedLogs | SearchedMarkers | OfFlows
+Observed = (
+    Seen | Looked | Awaited | Watched | SearchedLogs | SearchedMarkers | OfFlows | AcrossServices
+)
 """The claims that contain all their evidence, because the moment of their line does not return."""
 
 

@@ -140,7 +140,7 @@ class ClaimBuilder:
     async def _look(self, expectation: Any, window: Window | None) -> Observed | InWindow:
         match expectation:
             case Appears() | Agrees():
-                return Seen(await self.cross_service_checks().check(expectation))
+                return await self.cross_service_checks().watch(expectation)
             case IllegalRefused():
                 return Seen(self._illegal())
             case NoLogLine():

@@ -1,4 +1,4 @@
-"""The invariants across services, `appears` and `agrees with`: from operations to a verdict.
+"""The invariants across services, `appears` and `agrees with`: from operations to a claim.
 
 Both watch for the whole bound, because a duplicate or a stale value can follow a good result. Only
 `at least once` can end early.
@@ -37,9 +37,10 @@ from planc_runtime.engine.evidence.cross_service_confirmation import Confirmatio
 from planc_runtime.engine.evidence.cross_service_lookups import Lookups
 from planc_runtime.engine.evidence.cross_service_replicas import with_replicas
 from planc_runtime.engine.evidence.cross_service_rounds import Pair, Rounds
+from planc_runtime.engine.judge.cross_service import judge_across_services, judge_polls
 from planc_runtime.engine.judge.fault_evidence import faults_of
 from planc_runtime.engine.nodes.template_rendering import number
-from planc_runtime.engine.record.claims import Evidence
+from planc_runtime.engine.record.claims import AcrossServices, Evidence, Polled
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
@@ -74,7 +75,6 @@ from planc_runtime.plan.value_formatting import show
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.faults import CRASHES, HEALING_FAULTS
-from planc_vocabulary.result_kinds import ResultKind
 
 _REPEAT_PAUSE = 0.1
 _BUSY_PAUSE = 1.0
@@ -101,8 +101,8 @@ class CrossServiceChecks:
     """True to end a check at its first certain violation, and `at least once` when it holds."""
     is_as_written: bool = True
     """False for the additional check of a single node."""
-    as_written: asyncio.Future[Verdict] | None = None
-    """For such a check, the verdict on the calls as written."""
+    as_written: asyncio.Future[Polled] | None = None
+    """For such a check, what the calls as written have shown."""
     sample: Sequence[Operation] | None = None
     """The operations to which a check is limited."""
 
@@ -116,58 +116,66 @@ class CrossServiceChecks:
         return await self.check(replace(wanted, within=0.0), is_timed=False)
 
     async def check(self, wanted: Appears | Agrees, *, is_timed: bool = True) -> Verdict:
+        """Return the verdict without a claim, for a caller that acts on it."""
+        return judge_across_services(await self.watch(wanted, is_timed=is_timed))
+
+    async def watch(self, wanted: Appears | Agrees, *, is_timed: bool = True) -> AcrossServices:
         within = check_limit(limits.TIME_BOUND, number(wanted.within, self.context.scope()))
         since = self.context.now()
         selection = wanted.operations if isinstance(wanted, Appears) else wanted.each
         if isinstance(selection, Operations) and self._workloads(selection) & self.oplog.forked:
             reason = "the operations of a workload with `processes` are known only after its run"
-            return Verdict(Result.INCONCLUSIVE, f"{reason}; move the check after the block")
-        sample, note = self._sample(wanted, selection)
-        verdict = await replace(self, sample=sample)._on_all_nodes(wanted, since, within, is_timed)
-        verdict = replace(verdict, measured=verdict.measured + note)
-        if verdict.result is Result.INCONCLUSIVE and (dead := self.dead_source(wanted)):
-            measured = f"{verdict.measured}; the check ended early, because {dead}"
-            return replace(verdict, measured=measured)
-        if isinstance(selection, Operations) and verdict.result is Result.PASSED and is_timed:
+            verdict = Verdict(Result.INCONCLUSIVE, f"{reason}; move the check after the block")
+            return AcrossServices(Polled(verdict))
+        sample, share = self._sample(wanted, selection)
+        claim = await replace(self, sample=sample)._on_all_nodes(wanted, since, within, is_timed)
+        claim = replace(claim, sample=share)
+        result = judge_across_services(claim).result
+        if result is Result.INCONCLUSIVE:
+            return replace(claim, dead_nodes=self.dead_source(wanted))
+        if isinstance(selection, Operations) and result is Result.PASSED and is_timed:
             sent, name = self._operations(selection), selection.label
             remark = unmet_faults(name, sent, self.oplog.history, self._faults())
             self.notes.remark(("unmet faults", name), remark)
-        return verdict
+        return claim
 
     def _sample(
         self, wanted: Appears | Agrees, selection: Any
-    ) -> tuple[list[Operation] | None, str]:
-        """Limit a check that reads once for each operation. Also return what its result adds."""
+    ) -> tuple[list[Operation], tuple[int, int]] | tuple[None, None]:
+        """Limit a check that reads once for each operation. Also return the sample's share."""
         needs_all = isinstance(wanted, Appears) and (
             not is_lookup(wanted) or wanted.shared_ids or wanted.nothing_else
         )
         is_after_aim = self.pace.is_sparing and self.phases.load_since is None
         if needs_all or not is_after_aim or not isinstance(selection, Operations):
-            return None, ""
+            return None, None
         sent = self._operations(selection)
         if len(sample := read_back_sample(sent, self._faults())) == len(sent):
-            return None, ""
-        share = f"{len(sample):,} of {len(sent):,} operations"
-        return sample, f"; read back {share}: those that met a fault, and a sample of the rest"
+            return None, None
+        return sample, (len(sample), len(sent))
 
     async def _on_all_nodes(
         self, wanted: Appears | Agrees, since: float, within: float, is_timed: bool
-    ) -> Verdict:
-        main: asyncio.Future[Verdict] = asyncio.get_running_loop().create_future()
+    ) -> AcrossServices:
+        main: asyncio.Future[Polled] = asyncio.get_running_loop().create_future()
 
-        async def check(variant: Appears | Agrees, reader: SourceReader, node: str) -> Verdict:
+        async def check(variant: Appears | Agrees, reader: SourceReader, node: str) -> Polled:
             pace = self.pace.of_node(node)
             checks = replace(self, reader=reader, pace=pace, is_as_written=not node)
             checks = replace(checks, as_written=main) if node else checks
             if isinstance(variant, Appears):
-                verdict = await checks._appears(variant, since, within, is_timed)
+                polled = await checks._appears(variant, since, within, is_timed)
             else:
-                verdict = await checks._agrees(variant, since, within, is_timed)
+                polled = await checks._agrees(variant, since, within, is_timed)
             if not node:
-                main.set_result(verdict)
-            return verdict
+                main.set_result(polled)
+            return polled
 
-        return await with_replicas(wanted, check, self.reader, self.replicas, since + within)
+        def has_failed(polled: Polled) -> bool:
+            return judge_polls(polled).result is Result.FAILED
+
+        deadline = since + within
+        return await with_replicas(wanted, check, self.reader, self.replicas, deadline, has_failed)
 
     def _confirmation(self, within: float) -> Confirmation:
         is_under_load = self.phases.load_since is not None
@@ -179,8 +187,8 @@ class CrossServiceChecks:
         since: float,
         within: float,
         recount: Callable[[], Awaitable[int | None]],
-    ) -> Verdict:
-        """Return the verdict on data that was missing at the bound, once a busy host has caught up.
+    ) -> Polled:
+        """Look again at data that was missing at the bound, until a busy host has caught up.
 
         `recount` returns how much of it is still missing, or None if it cannot be read.
         """
@@ -197,38 +205,21 @@ class CrossServiceChecks:
             return Evidence.SLOW if is_shrinking else Evidence.WRONG
 
         pause = min(_BUSY_PAUSE, within / 2)
-        if (extension := await self.extender.extend(since, within, attempt, pause)) is None:
-            return verdict
-        after = f"after {extension.elapsed:.1f} s"
-        if extension.evidence is Evidence.WRONG:
-            later = f"still {counts[-1]:,} {after}, which allows for the busy host"
-            return replace(verdict, measured=f"{verdict.measured}; {later}")
-        later = (
-            f"none {after}"
-            if extension.evidence is Evidence.HOLDS
-            else "check the nodes' logs for a broken service"
-        )
-        return replace(
-            verdict,
-            result=Result.INCONCLUSIVE,
-            measured=f"{verdict.measured}; {later}. "
-            f"The result is inconclusive because {extension.cause}",
-            data={**verdict.data, "suspected": True},
-            kind=ResultKind.OVERLOAD,
-        )
+        extension = await self.extender.extend(since, within, attempt, pause)
+        return Polled(verdict, extension, counts[-1] if counts else 0)
 
     async def _unless_complete_elsewhere(self, verdict: Verdict, reviewed: Verdict) -> Verdict:
         """Keep the failure of one node if another has shown that the list has no limit."""
         if self.as_written is None or reviewed.result is verdict.result:
             return reviewed
-        is_complete = (await asyncio.shield(self.as_written)).result is Result.PASSED
+        is_complete = judge_polls(await asyncio.shield(self.as_written)).result is Result.PASSED
         return verdict if is_complete else reviewed
 
     # --- appears --------------------------------------------------------------------------------
 
     async def _appears(
         self, wanted: Appears, since: float, within: float, is_timed: bool
-    ) -> Verdict:
+    ) -> Polled:
         rule = Rule(
             since,
             within,
@@ -263,21 +254,20 @@ class CrossServiceChecks:
             rest = appearance_verdict(requests, snapshots, lenient, self._faults(), error)
             if rest.result is not Result.FAILED:
                 reason = "inconclusive: the system may have held these before the run"
-                return replace(
-                    verdict, result=Result.INCONCLUSIVE, measured=f"{reason}: {verdict.measured}"
-                )
+                measured = f"{reason}: {verdict.measured}"
+                return Polled(replace(verdict, result=Result.INCONCLUSIVE, measured=measured))
         kinds = {kind for kind, count in verdict.data.get("violations", {}).items() if count}
         may_have_pages = wanted.query.kind != "list" and not is_lookup(wanted)
         if may_have_pages and (verdict.result is Result.PASSED or "missing" in kinds):
             reviewed = self._unless_paged(wanted, verdict, requests, snapshots, rule)
             verdict = await self._unless_complete_elsewhere(verdict, reviewed)
             if verdict.result is Result.INCONCLUSIVE:
-                return verdict
+                return Polled(verdict)
         # No other violation can be the result of a service that was short of CPU time.
         if is_timed and kinds in ({"missing"}, {"still present"}):
             recount = partial(self._still_missing, wanted, requests, rule)
             return await self._extended(verdict, since, within, recount)
-        return verdict
+        return Polled(verdict)
 
     def _unless_paged(
         self,
@@ -451,7 +441,7 @@ class CrossServiceChecks:
 
     # --- agrees ---------------------------------------------------------------------------------
 
-    async def _agrees(self, wanted: Agrees, since: float, within: float, is_timed: bool) -> Verdict:
+    async def _agrees(self, wanted: Agrees, since: float, within: float, is_timed: bool) -> Polled:
         calls: dict[Hashable, tuple[Step, Step, Operation | None]] = {}
         skipped = 0
         for names, operation in self._bindings(wanted):
@@ -463,7 +453,7 @@ class CrossServiceChecks:
                     skipped += 1  # It has no result, so there is nothing to look up.
                     continue
                 reason = f"the arguments of the calls are not known: {missing.message}"
-                return Verdict(Result.INCONCLUSIVE, reason)
+                return Polled(Verdict(Result.INCONCLUSIVE, reason))
             calls[canonical([show(e) if isinstance(e, NodeSet) else e for e in used])] = (
                 first,
                 second,
@@ -512,7 +502,7 @@ class CrossServiceChecks:
         if is_timed and verdict.result is Result.FAILED:
             recount = partial(self._still_different, failed, keyed=keyed)
             return await self._extended(verdict, since, within, recount)
-        return verdict
+        return Polled(verdict)
 
     def _unless_one_side_is_paged(self, failure: Verdict, failed: Sequence[Pair]) -> Verdict:
         from planc_runtime.engine.judge.paged_reads import fault_times
