@@ -179,7 +179,7 @@ class StoppedFlow:
     ended: float
     reply_class: ReplyClass | None
     may_lack_key: bool
-    """True if it has asked for a key that need not exist."""
+    """Whether a "not found" can mean that its key is absent."""
     has_rival: bool = False
     """True if another operation has changed its key meanwhile."""
 
