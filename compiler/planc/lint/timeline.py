@@ -332,7 +332,7 @@ def _due(ramp: m.Rate | None, rate: float | None, seconds: float | None) -> floa
     return start * inside + (rate - start) * inside**2 / (2 * over) + rate * max(0, seconds - over)
 
 
-def _limits_in(condition: m.Expression, window: m.Window | None) -> Iterator[m.ExpectMeasure]:
+def _limits_in(condition: m.Item, window: m.Window | None) -> Iterator[m.ExpectMeasure]:
     """`window` is that of the line, which applies to the measures that have none."""
     match condition:
         case m.Operator(op="and", operands=operands):

@@ -20,7 +20,7 @@ _SENT_FIELDS = {"method": "method", "path": "path", "query": "path", "json": "js
 """The part of a declared request from which each field is computed."""
 
 
-class SentRequests(Sequence[Any], list[Any]):  # type: ignore[misc]
+class SentRequests(Sequence[Any], list[Any]):  # type: ignore[misc, metaclass]
     """It is a `list` for the functions of the language, but stores no items of its own."""
 
     is_lazy = True

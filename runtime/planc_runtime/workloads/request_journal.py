@@ -45,7 +45,7 @@ class FlowJournal:
     def end(self, reply: Reply, now: float) -> None:
         code = reply.fields.get("code")
         completion = (reply.outcome, reply.error, reply.node, reply.error_class, reply.extra, code)
-        if self._completion != completion:
+        if self._completion[:] != completion:
             self._completion = Completion(*completion)
         self._end(self._index, now, self._completion, reply.value)
         if reply.outcome is Outcome.UNKNOWN:
