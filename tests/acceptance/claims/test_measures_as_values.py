@@ -123,6 +123,10 @@ def test_a_pass_names_its_excuse(check: str, tmp_path: Path) -> None:
     [
         f"{RUN} let usual = throughput\n {RUN} expect usual < 45/s and throughput in usual +/- 2/s",
         f"{RUN} expect count(traffic.requests) == 120",
+        f"{RUN} expect count(traffic.requests + traffic.requests) == 240",
+        f"{RUN} expect count([1] + traffic.requests) == 121",
+        f"{RUN} expect traffic.requests != []",
+        f"{RUN} expect count(reversed(traffic.requests)) == 120",
         f"{RUN} let sent = count(traffic.requests)\n expect sent == 120",
         f"{RUN} when throughput > 45/s {{ expect false }}",
         "run traffic for 8s { always throughput < 50/s }",

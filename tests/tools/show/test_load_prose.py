@@ -62,3 +62,14 @@ def test_an_unknown_scenario_gets_a_suggestion(
 
     assert main(["explain", f"{tmp_path}/a.plan::the frist"]) == 2
     assert "the first" in capsys.readouterr().err
+
+
+def test_the_timeline_shows_the_ramp_of_a_run_as_it_is_written(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    plan = tmp_path / "loads.plan"
+    plan.write_text(PLAN % ("clients 2", "run load for 5s at 10/s to 30/s over 2s"))
+
+    assert main(["show", str(plan)]) == 0
+
+    assert "load at 10/s to 30/s over 2s" in capsys.readouterr().out

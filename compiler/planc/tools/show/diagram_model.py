@@ -134,9 +134,7 @@ def _pace(workload: m.Workload, source_text: SourceText) -> str:
     if workload.is_implied:
         return "1 client, equal mix, 10 keys"
     clients = source_text.of(workload.clients.span) if workload.clients else "1"
-    rate = (
-        source_text.of(workload.rate.span).removeprefix("rate ") if workload.rate else "closed loop"
-    )
+    rate = source_text.of_rate(workload.rate.span) if workload.rate else "closed loop"
     return f"{clients} clients, {rate}"
 
 

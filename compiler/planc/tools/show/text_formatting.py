@@ -27,6 +27,10 @@ class SourceText:
             words = words.removesuffix("{").rstrip() + " ..."
         return shorten(words, longest, "...")
 
+    def of_rate(self, span: Span) -> str:
+        """Return a rate without its keyword, which is `rate` in a workload and `at` in a `run`."""
+        return self.of(span).removeprefix("rate ").removeprefix("at ")
+
 
 def seconds(value: float) -> str:
     """Format a duration in plan syntax."""

@@ -197,7 +197,7 @@ class _Drawing:
         if rate is not None:
             return f" at {self.source_text.of(rate.span)}"
         if declared.rate is not None:
-            return f" at {self.source_text.of(declared.rate.span).removeprefix('rate ')}"
+            return f" at {self.source_text.of_rate(declared.rate.span)}"
         clients = self.source_text.of(declared.clients.span) if declared.clients else "1"
         return f" by {clients} clients in a closed loop"
 
