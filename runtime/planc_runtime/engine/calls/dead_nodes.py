@@ -21,7 +21,7 @@ from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.compound_expr import Both, Either
 from planc_runtime.plan.entities import Cluster
 from planc_runtime.plan.expr import Expr, NamedValue, Probe, value_of
-from planc_runtime.plan.node_targets import NodeGroup, OneNode, nodes_in
+from planc_runtime.plan.node_targets import AsNodes, NodeGroup, OneNode, nodes_in
 from planc_runtime.plan.scope import Missing
 
 
@@ -105,6 +105,6 @@ class DeadNodes:
 
 
 def _is_fixed(target: Any) -> bool:
-    if isinstance(target, NodeGroup):
+    if isinstance(target, NodeGroup | AsNodes):
         return all(map(_is_fixed, target.parts()))
     return isinstance(target, Cluster | OneNode | NamedValue)
