@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from pathlib import Path
+from typing import Any
 
 import pytest
 
 from planc_runtime.engine.statements import first_success
+from planc_runtime.history import History
 
 from .conftest import Project
 from .server import BASIC, TOKEN
@@ -65,15 +67,15 @@ def test_a_missing_variable_is_named(
 @pytest.fixture
 def _short_wait_for_success(monkeypatch: pytest.MonkeyPatch) -> None:
     """Shorten a fault's wait for a successful request, but begin it only after a rejection."""
-    withhold_fault = first_success.RejectedLoad.withhold_fault
+    withhold_fault = first_success.withhold_fault
 
-    async def after_a_rejection(load: first_success.RejectedLoad) -> None:
+    async def after_a_rejection(history: History, *state: Any) -> None:
         async with asyncio.timeout(30):
-            while not any(each.error for each in load.oplog.history):  # noqa: ASYNC110
+            while not any(each.error for each in history):  # noqa: ASYNC110
                 await asyncio.sleep(0.01)
-        await withhold_fault(load)
+        await withhold_fault(history, *state)
 
-    monkeypatch.setattr(first_success.RejectedLoad, "withhold_fault", after_a_rejection)
+    monkeypatch.setattr(first_success, "withhold_fault", after_a_rejection)
     monkeypatch.setattr(first_success, "FIRST_SUCCESS_TIMEOUT", 0.5)
 
 
