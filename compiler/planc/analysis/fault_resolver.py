@@ -187,13 +187,13 @@ class FaultResolver:
         """Resolve a signal name such as HUP or SIGHUP."""
         written = "".join(map(str, node.parts)) if isinstance(node, n.Text) else ""
         name = written.upper().removeprefix("SIG")
-        if name in _FAULTS_BY_SIGNAL:
+        if fault := _FAULTS_BY_SIGNAL.get(name):
             self.problems.report(
                 "unknown-choice",
                 node.span,
                 f"`send` is for signals that leave a node running normally, and {name} has its "
                 "own fault",
-                help=f"write `{_FAULTS_BY_SIGNAL[name]} T`",
+                help=f"write `{fault}` and the nodes, as in `{fault} n1`",
             )
         elif name not in SENDABLE_SIGNALS:
             self.problems.unknown(

@@ -64,7 +64,8 @@ def driver(body: SettingsBlock, symbol: Symbol, library: m.Client | None) -> str
             "no-driver",
             node.span,
             "this SQL client names no driver, and no single library of the plan supplies one",
-            'write `over sql "psycopg"` or another Python DB-API module, or `use "planc/postgres"`',
+            'write `over sql "psycopg"` or another Python DB-API module, with a `connect` setting, '
+            'or `use "planc/postgres"`, which supplies both',
         )
         return None
     name = body.resolver.plain(node.reference, "the driver")
