@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import sys
 from pathlib import Path
 
 import pytest
@@ -147,6 +148,8 @@ def test_the_plan_passes(
 ) -> None:
     if "planc/postgres" in plan:
         program("postgres")
+        # The shop imports psycopg, which the host's `python3` may lack.
+        plan = plan.replace('"python3 ', f'"{sys.executable} ')
     (project / "plans/page.plan").write_text(plan)
 
     status = main(["run", "--on", "local"])

@@ -38,7 +38,9 @@ def _context(text: str) -> str:
         return "file"
     if word in _SERVICE:
         return "service"
-    # `allow` and `let` also occur in scenarios. In the first column, both are declarations.
+    # `allow` and `let` also occur in scenarios, so the first other line decides.
+    words = (line.split()[0] for line in lines if not line.startswith(" "))
+    word = next((each for each in words if each not in ("allow", "let", "}", "]")), word)
     return "declaration" if word in _DECLARATIONS else "statement"
 
 
