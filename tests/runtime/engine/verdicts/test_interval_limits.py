@@ -9,7 +9,7 @@ import pytest
 from planc_runtime.checkers.measures import Measurement
 from planc_runtime.checkers.measures.interval_comparison import decide
 from planc_runtime.engine.judge.measures import _verdict
-from planc_runtime.engine.record.claims import Measured
+from planc_runtime.engine.record.claims import Limit, Measured
 
 WANTED = Measured("memory growth", "memory growth")
 BOUNDS = {"n1": (1.0, 3.0), "n2": (5.0, 9.0), "n3": (-inf, inf)}
@@ -34,6 +34,7 @@ def test_a_limit_is_broken_where_a_whole_interval_is_beyond_it(
     bounds = {node: BOUNDS[node] for node in each if node in BOUNDS}
     found = Measurement(max(each.values()), "bytes", 20, each=each, bounds=bounds)
     bound = Measurement(limit, "", 1)
-    verdict = _verdict(WANTED, found, "<", bound, lambda of: decide(of, "<", bound.interval))
+    claim = Limit(f"memory growth < {limit}", WANTED, "memory growth", "<", (limit,))
+    verdict = _verdict(claim, found, [bound], lambda of: decide(of, "<", bound.interval))
     assert verdict.result.value == result
     assert expected in verdict.measured
