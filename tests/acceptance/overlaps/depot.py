@@ -7,8 +7,9 @@ may be old until it expires, and a job is done again only after its lease.
 import json
 import os
 import secrets
+import signal
 import sys
-import time
+import threading
 from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
@@ -56,6 +57,26 @@ def take_jobs():
     if "acks-early" in MODE:
         return list(map(int, redis.lpop("jobs", 10) or ()))
     return [parcel for (parcel,) in sql(CLAIM, ["1 day" if "keeps-lease" in MODE else "8 s"])]
+
+
+def print_label(parcel, stop):
+    """Work without the database. Return whether that has come to its end."""
+    if not stop.wait(1):
+        return bool(sql("select label from parcels where id = %s", [parcel]))
+    due = "null" if "gives-up" in MODE else "now()"
+    sql(f"update jobs set due = {due} where parcel = %s", [parcel])
+    return False
+
+
+def work():
+    stop = threading.Event()
+    if "prints" in MODE:
+        signal.signal(signal.SIGTERM, lambda *_: threading.Thread(target=stop.set).start())
+    while not stop.wait(0.2):
+        with suppress(psycopg.Error, RedisError):
+            for parcel in take_jobs():
+                if "prints" not in MODE or print_label(parcel, stop):
+                    sql(FINISH, {"id": parcel})
 
 
 def read_shelf():
@@ -111,11 +132,7 @@ class Handler(BaseHTTPRequestHandler):
 
 
 if sys.argv[1:] == ["worker"]:
-    while True:
-        with suppress(psycopg.Error, RedisError):
-            for parcel in take_jobs():
-                sql(FINISH, {"id": parcel})
-        time.sleep(0.2)
+    work()
 elif __name__ == "__main__":
     sql(TABLES)
     ThreadingHTTPServer(("127.0.0.1", 8000), Handler).serve_forever()

@@ -70,6 +70,7 @@ def test_a_healthy_stack_passes_the_incidents_of_all_its_services(recorded, tmp_
     [
         ("acks-early", "restart worker", "failed"),
         ("keeps-lease", "restart worker", "failed"),
+        ("prints gives-up", "restart worker", "failed"),
         ("keeps-lease", "crash worker", "inconclusive"),
     ],
 )
@@ -82,3 +83,15 @@ def test_a_job_that_its_worker_takes_along_is_no_pass(recorded, tmp_path, mode, 
 
     assert summary.verdict == verdict
     assert any(f"`{incident}` interrupts the job" in e.measured for e in summary.expectations)
+
+
+def test_a_worker_may_put_back_the_job_that_a_stop_interrupts(recorded, tmp_path):
+    project = shutil.copytree(recorded, tmp_path / "depot")
+    edit(project / "plans/start.plan", "healthy", "prints")
+    edit(project / "plans/service.plan", INCIDENTS, "restart worker")
+
+    summary = run(project, "--calls", "web_client.create_parcel")
+
+    results = {e["schedule"]: e["result"] for e in summary.expectations[-1].data["trial_list"]}
+    assert summary.verdict == "passed"
+    assert results["restart worker, between the statements of the job"] != "not needed"

@@ -206,6 +206,20 @@ def test_a_refused_write_is_named_and_the_others_are_tested(on_postgres, tmp_pat
     assert summary.expectations[-1].data["refused_call"]
 
 
+@pytest.mark.parametrize(
+    ("call", "is_named"), [("web_client.create_entry", True), ("visitor.sign_up", False)]
+)
+def test_a_key_that_does_not_stop_a_repetition_is_named(on_postgres, tmp_path, call, is_named):
+    project = shutil.copytree(on_postgres, tmp_path / "ledger")
+    keyed = r'\g<0> header "Idempotency-Key" "k1"'
+    edit(project / "plans/service_requests.plan", 'POST "/(entries|users)"', keyed)
+
+    summary = run(project, "--calls", f"{call},{call}")
+
+    assert summary.verdict == "passed"
+    assert any(f"the idempotency key of {call};" in each for each in summary.remarks) is is_named
+
+
 def test_a_constant_id_works_again_after_a_crash_has_ended_the_session(on_postgres, tmp_path):
     project = shutil.copytree(on_postgres, tmp_path / "ledger")
     edit(

@@ -307,6 +307,13 @@ class Conclusion:
                 f"{entry.call.name} kept lowering {place.table}.{place.column} and reached no "
                 "limit, so overdrawing is not tested: begin with a smaller amount"
             )
+        for call in (each.call for each in session.writes if each.is_stored_again):
+            if call.has_idempotency_key:
+                yield (
+                    f"not tested: the idempotency key of {call.name}; two calls in a row are both "
+                    "stored, which no trial counts as harm: to forbid it, send the call twice "
+                    "in another scenario, and `expect` equal results"
+                )
         reads = (each.call.name for each in session.reads if each.call.may_write)
         if idle := [name for name in reads if all(gap.call != name for gap in gaps)]:
             yield f"taken for reads, because they changed no record: {some_names(idle)}"

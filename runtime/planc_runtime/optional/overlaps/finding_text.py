@@ -372,6 +372,8 @@ def _remedy(alarm: Alarm, harm: Harm) -> str:
         is_missing = harm in (Harm.PARTIAL_WRITE, Harm.LOST_JOB)
         if is_missing and alarm.trial.is_of_worker:
             return "keep a job in its queue until it is done, and deliver it again after a timeout"
+        if harm is Harm.DOUBLE_WRITE and alarm.trial.is_of_worker:
+            return "queue an interrupted job only once, and give its effect a unique key"
         is_of_job = alarm.culprit.late.tables.issuperset(alarm.tables)
         if is_missing and is_of_job and alarm.culprit.at_response.facts:
             return _REMEDIES[Harm.LOST_JOB]

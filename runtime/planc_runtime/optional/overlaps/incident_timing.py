@@ -11,7 +11,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.incidents import Incidents
-from planc_runtime.optional.overlaps.job_claims import begun_job_matcher
+from planc_runtime.optional.overlaps.job_claims import BusyMoment, begun_job_matcher
 from planc_runtime.optional.overlaps.points import Point, commits_of_records, points_of
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.stages import Entry, Stage
@@ -155,6 +155,23 @@ class IncidentTiming:
         whole, workers = self.whole, self.incidents.services.workers
         own = (each for each in whole.trace if each.sender not in workers)
         return not whole.trace or any(e.commits and e.time > whole.answered for e in own)
+
+    async def before_stop_at(self, moment: BusyMoment) -> Reply:
+        """Stop a worker that nothing holds, so that the signal interrupts the job's own code."""
+        watch, limit = self.runner.observer.watch, self._duration + self._entry.late.limit
+        hold = await watch.hold(moment.is_claim) if watch and moment.is_claim else None
+        call = self._send()
+        try:
+            with suppress(TimeoutError):
+                async with asyncio.timeout(limit):
+                    await (hold.reached() if hold else asyncio.shield(call))
+        finally:
+            if hold:
+                await hold.release()
+        await asyncio.sleep(moment.delay)
+        await self.incidents.stop(self.nodes)
+        await self.incidents.services.restart(self.nodes)
+        return await call
 
     async def before_end_in_job(self, kind: str) -> Reply:
         """End a worker that has taken the job, and has not done it yet.

@@ -21,6 +21,7 @@ from planc_runtime.optional.overlaps.changes import Aspect, Place, tables_at
 from planc_runtime.optional.overlaps.incident_timing import OUTAGE, IncidentTiming
 from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR, Incidents
 from planc_runtime.optional.overlaps.interruption_trials import Interruptions
+from planc_runtime.optional.overlaps.job_claims import busy_moment
 from planc_runtime.optional.overlaps.lost_jobs import undone
 from planc_runtime.optional.overlaps.oracle import Difference, Outcome
 from planc_runtime.optional.overlaps.points import tables_of
@@ -83,6 +84,8 @@ class IncidentTrials(Interruptions):
             )
             if has_job and fault.kind in (Incident.CRASH, Incident.RESTART):
                 yield trial._replace(is_of_worker=True)
+            if has_job and fault.kind == Incident.RESTART:
+                yield trial._replace(is_of_worker=True, is_between_statements=True)
             if is_substitute or (has_job and fault.kind != Incident.CRASH):
                 yield trial
             return
@@ -109,6 +112,11 @@ class IncidentTrials(Interruptions):
         nodes = self._incidents.nodes_of(fault)
         if self._starts != self._services.starts and not await self.run_references():
             raise Void
+        moment = None
+        if trial.is_between_statements:
+            machines = {node.machine for node in nodes}
+            if (moment := busy_moment(self._whole, machines, runner.session.ledger)) is None:
+                raise Needless
         if trial.is_thorough and (runner.is_patient or not self._sound_reads):
             self._sound_reads = await self._working_reads()
         others = await self._other_writes(trial)
@@ -117,7 +125,9 @@ class IncidentTrials(Interruptions):
         self._running = [each for each in self._services.nodes if each.running]
         timing = IncidentTiming(runner, self._incidents, self._whole, stage, nodes)
         self._was_disturbed = not trial.is_of_worker
-        if trial.is_of_worker:
+        if moment:
+            reply = await timing.before_stop_at(moment)
+        elif trial.is_of_worker:
             reply = await timing.before_end_in_job(fault.kind)
         elif fault.kind == Incident.PAUSE:
             reply, failed_after = await timing.in_stall(stall or self._incidents.seconds_of(fault))
@@ -133,6 +143,9 @@ class IncidentTrials(Interruptions):
         if starts != self._services.starts:
             await runner.sender.close()
         run = await self._read_outcome(stage, reply, fault)
+        if trial.is_of_worker:
+            # A job that has been queued twice looks right once the first of them is done.
+            run = await runner.later(run)
         alarm = Alarm(Advisory.REMAINDER, self._entry, trial, run, (), {"whole": self._whole})
         alarms = await self._judge_and_recover(alarm, nodes, old_view, others)
         if failed_after and stall is None and self._difference(run):
@@ -194,22 +207,25 @@ class IncidentTrials(Interruptions):
         if not alarms:
             view = await self._view_of(run)
         try:
-            failure = await self._await_all_writes(alarm, others)
+            failure = await self._await_recovery(alarm)
         except Void as miss:
             return unless_missed(alarms, miss)
+        if not failure:
+            if not alarms:
+                alarms = await self._judge_reads(alarm, _without_expiring(view))
+            if remainder and (difference := self._difference(remainder.run)):
+                alarms.remove(remainder)
+                alarms += await self._judge_remainder(remainder, difference, view)
+            if runner.invariants.checks and not run.stage.start.is_fresh:
+                await runner.session.return_to(run.end)
+                alarms += alarm.of_violations(await runner.violations(run))
+            # They come last, because no restore undoes what they do to the cache of a read.
+            failure = await self._await_other_writes(alarm, others)
         if failure:
             if runner.is_patient:
                 self._incidents.unrecoverable.update(nodes)
             await self._restart_all()
-            return [*alarms, failure]
-        if not alarms:
-            alarms = await self._judge_reads(alarm, _without_expiring(view))
-        if remainder and (difference := self._difference(remainder.run)):
-            alarms.remove(remainder)
-            alarms += await self._judge_remainder(remainder, difference, view)
-        if runner.invariants.checks and not run.stage.start.is_fresh:
-            await runner.session.return_to(run.end)
-            alarms += alarm.of_violations(await runner.violations(run))
+            alarms.append(failure)
         return alarms
 
     async def _read_outcome(self, stage: Stage, reply: Reply, fault: Fault) -> Run:
@@ -362,12 +378,10 @@ class IncidentTrials(Interruptions):
         replies = {read: await self._runner.sender.send(stage.call_of(read)) for read in reads}
         return {read: reply for read, reply in replies.items() if is_broken(reply)}
 
-    async def _await_all_writes(
+    async def _await_other_writes(
         self, alarm: Alarm, others: Sequence[IncidentTrials]
     ) -> Alarm | None:
-        """Return the first write that does not work again. Raises Void."""
-        if failure := await self._await_recovery(alarm):
-            return failure
+        """Return the first write that does not work again."""
         for other in others:
             other._running = self._running
             # A rate limit or a lost login says nothing about the recovery.

@@ -91,11 +91,14 @@ def _route(mock: MockServer, request: Mapping[str, Any]) -> Place:
     return Place(Aspect.SENT, mock.name, column=mock.route_of(request))
 
 
+def idempotency_keys(headers: Mapping[str, Any], json: Any) -> list[Any]:
+    body = json if isinstance(json, Mapping) else {}
+    return [value for name, value in (*headers.items(), *body.items()) if _KEY in str(name).lower()]
+
+
 def _identity(request: Mapping[str, Any]) -> Hashable:
-    body = request["json"] if isinstance(request["json"], Mapping) else {}
-    for name, value in (*request["headers"].items(), *body.items()):
-        if _KEY in name.lower() and value:
-            return str(value)
+    if key := next(filter(None, idempotency_keys(request["headers"], request["json"])), None):
+        return str(key)
     if request["method"] in _IDEMPOTENT_METHODS:
         return request["path"], request["query"]
     return id(request)

@@ -119,6 +119,8 @@ class Runner:
         """Continue the latest serial run with another call, and check the invariants."""
         self.keep_anonymous(earlier.stage, write)
         run = await self.extended(earlier, write)
+        if earlier.writes == (write,) and self.outcome(run).facts != self.outcome(earlier).facts:
+            write.entry.is_stored_again = True
         await self.check_in_series(run)
         return run
 

@@ -20,6 +20,7 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.optional.overlaps.earlier_steps import texts_in
 from planc_runtime.optional.overlaps.flow_requests import Invoke, SentRequests, send_flow
+from planc_runtime.optional.overlaps.mock_effects import idempotency_keys
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.cell_texts import with_argument_texts
@@ -61,11 +62,21 @@ class Call:
     @property
     def constants(self) -> list[str]:
         """The texts that its bodies spell out."""
+        return [*texts_in([(each.json, each.body) for each in self._requests])]
+
+    @property
+    def has_idempotency_key(self) -> bool:
+        """Only a name shows this, so it leads to a note and to no verdict."""
+        common = self.client.headers
+        return any(idempotency_keys({**common, **e.headers}, e.json) for e in self._requests)
+
+    @property
+    def _requests(self) -> list[Http]:
         client = self.client
         actions = (
             client.operations[name].action for name in client.operations_within(self.operation)
         )
-        return [*texts_in([(each.json, each.body) for each in actions if isinstance(each, Http)])]
+        return [each for each in actions if isinstance(each, Http)]
 
     @property
     def is_flow(self) -> bool:

@@ -60,6 +60,8 @@ class Entry:
     """What it no longer changes on fresh records, so that the trials test only a part of it."""
     saves_again: bool = False
     """Whether it executes a write statement that changes no record when it runs alone."""
+    is_stored_again: bool = False
+    """Whether a second, equal call in series has changed records too."""
     is_cached: bool = False
     """Whether it is a read that needs fewer statements when it is repeated."""
     expires: bool = False

@@ -38,6 +38,8 @@ def result_of(alarms: Sequence[Alarm]) -> str:
 
 def _schedule(trial: Trial, names: Sequence[str]) -> str:
     if trial.incident is not None:
+        if trial.is_between_statements:
+            return f"{trial.incident.describe()}, between the statements of the job"
         is_outage = trial.incident.kind == Incident.RESTART
         more = "while the service starts" if is_outage else "even if the write seems safe"
         return trial.incident.describe() + (f", {more}" if trial.is_thorough else "")

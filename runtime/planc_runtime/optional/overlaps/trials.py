@@ -92,6 +92,8 @@ class Trial(NamedTuple):
     """Whether the point comes after the response, in the work of a queue."""
     is_of_worker: bool = False
     """Whether another node does that work."""
+    is_between_statements: bool = False
+    """Whether that node is stopped while it works without its database, instead of being held."""
     holds_request: bool = False
     """Whether the other call is then held at its request to a mock, while the first goes on."""
     locked_table: str = ""

@@ -2,15 +2,17 @@
 
 from unittest.mock import Mock
 
+import pytest
+
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.expected_commits import ExpectedCommits
-from planc_runtime.optional.overlaps.job_claims import begun_job_matcher, claim_matcher
+from planc_runtime.optional.overlaps.job_claims import begun_job_matcher, busy_moment, claim_matcher
 from planc_runtime.optional.overlaps.ledger import Ledger
 
 
-def statement(sender, sql, *, commits=True):
+def statement(sender, sql, *, commits=True, time=0.0):
     changes = sql.startswith(("insert", "update"))
-    return SqlStatement(sender, sender, sql, sql, 0.0, changes, commits)
+    return SqlStatement(sender, sender, sql, sql, time, changes, commits)
 
 
 def claims(*statements):
@@ -56,3 +58,32 @@ def test_a_job_is_interrupted_when_its_work_has_begun_and_stored_nothing():
     assert held_at(setting, read, effect) == read.sql
     assert held_at(setting, effect) == "update jobs set taken = true"
     assert held_at() is None
+
+
+CLAIM, READ, EFFECT = (
+    "update jobs set taken = true",
+    "select * from pages",
+    "update pages set n = 1",
+)
+
+
+@pytest.mark.parametrize(
+    ("job", "expected"),
+    [
+        ({3.0: CLAIM, 4.0: READ, 4.01: EFFECT}, (True, 0.5)),
+        ({3.0: CLAIM, 3.25: READ, 5.25: EFFECT, 60.0: READ}, (True, 1.25)),
+        ({2.0: READ, 2.01: EFFECT}, (False, 1.0)),
+        ({3.0: CLAIM, 3.01: READ, 3.02: EFFECT}, None),
+    ],
+)
+def test_a_stop_aims_at_the_longest_time_between_the_statements_of_a_job(job, expected):
+    work = [statement("worker", sql, commits=sql != READ, time=at) for at, sql in job.items()]
+    ledger = Ledger(Mock(), lambda machine: machine, {"worker"})
+    late = ExpectedCommits(commits=ledger.kinds_of([statement("worker", EFFECT)]))
+    statements = [statement("web", "insert into jobs values (1)"), *work]
+    whole = Mock(statements=statements, writes=[Mock(entry=Mock(late=late))], answered=0.0)
+    whole.end.contents = ["jobs", "pages"]
+
+    moment = busy_moment(whole, {"worker"}, ledger)
+
+    assert (moment and (moment.is_claim is not None, moment.delay)) == expected
