@@ -22,6 +22,7 @@ from planc_runtime.engine.record.claims import (
     Claim,
     Compound,
     Durability,
+    Explored,
     InWindow,
     Limit,
     Looked,
@@ -67,6 +68,10 @@ def judge_observed(claim: Observed) -> Verdict:
         from planc_runtime.engine.judge.cross_service import judge_across_services
 
         return judge_across_services(claim)
+    if isinstance(claim, Explored):
+        from planc_runtime.engine.judge.explorations import judge_exploration
+
+        return judge_exploration(claim)
     from planc_runtime.engine.judge.logs import judge_markers, judge_matches
 
     return judge_matches(claim) if isinstance(claim, SearchedLogs) else judge_markers(claim)

@@ -296,9 +296,38 @@ class AcrossServices:
     """Why a call can never be answered again."""
 
 
+@dataclass(frozen=True, slots=True)
+class DifferentTrial:
+    """A trial that has ended otherwise than its references, and has shown no harm."""
+
+    call: str
+    tables: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Explored:
+    """An `explore together` whose trials have shown no new harm, with what else they have seen."""
+
+    of_trials: Verdict
+    other_requests: tuple[DifferentTrial, ...]
+    """The trials in which a flow has sent other requests than in series."""
+    bookkeeping: tuple[DifferentTrial, ...]
+    """Those that differ only in logs or sessions."""
+    ignored_repetitions: tuple[str, ...]
+    """The calls whose repetition is acknowledged but ignored while their job is pending."""
+
+
 OfFlows = TimedFlows | CheckedFlows | ResumedFlow | PerishedFlows
 Observed = (
-    Seen | Looked | Awaited | Watched | SearchedLogs | SearchedMarkers | OfFlows | AcrossServices
+    Seen
+    | Looked
+    | Awaited
+    | Watched
+    | SearchedLogs
+    | SearchedMarkers
+    | OfFlows
+    | AcrossServices
+    | Explored
 )
 """The claims that contain all their evidence, because the moment of their line does not return."""
 

@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 from planc_runtime.clients.exchange_text import error_text, exchange_of
 from planc_runtime.engine import replay_command
+from planc_runtime.engine.record.claims import DifferentTrial, Explored
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.history.verdict import Concern, Result, Verdict
@@ -21,12 +22,18 @@ from planc_runtime.optional.overlaps.accounting import (
 )
 from planc_runtime.optional.overlaps.answers import is_refusal
 from planc_runtime.optional.overlaps.changes import Aspect, Place
-from planc_runtime.optional.overlaps.excused import excuses_of
 from planc_runtime.optional.overlaps.invariants import Violation
 from planc_runtime.optional.overlaps.missed_jobs import MissedJobs
 from planc_runtime.optional.overlaps.search import Search
 from planc_runtime.optional.overlaps.trial_list import NOT_NEEDED
-from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Method, findings_among
+from planc_runtime.optional.overlaps.trials import (
+    Advisory,
+    Alarm,
+    Excuse,
+    Method,
+    Tally,
+    findings_among,
+)
 from planc_runtime.optional.overlaps.worker_start import LONGEST_START, WorkerStart
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.overlaps import ExploreTogether, KnownHarm
@@ -159,7 +166,8 @@ class Conclusion:
             data["advisories"] = _with_evidence([*self._undecided(), *advisories])
             verdict = Verdict(Result.PASSED, measured, data=data, remarks=remarks)
             if all(known for _, known in findings):
-                verdict = verdict.excused_by(*excuses_of(tally))
+                self.recorder.record_at_once(self.block.location, TEXT, _explored(verdict, tally))
+                return
         self.recorder.record_expectation(self.block.location, TEXT, verdict)
 
     def _findings(self) -> list[tuple[Alarm, KnownHarm | None]]:
@@ -380,6 +388,16 @@ class Conclusion:
             yield f"got a server error in order, and worked at another attempt: {calls}"
         if random := observer.relevance.random_columns:
             yield f"not compared, because they differ between equal runs: {some_names(random)}"
+
+
+def _explored(verdict: Verdict, tally: Tally) -> Explored:
+    def trials(kind: Excuse) -> tuple[DifferentTrial, ...]:
+        return tuple(
+            DifferentTrial(e.call, (*e.tables,)) for e in tally.excused if e.excuse is kind
+        )
+
+    repeated = tuple(entry.call.name for entry in tally.one_job_at_a_time)
+    return Explored(verdict, trials(Excuse.OTHER_REQUESTS), trials(Excuse.BOOKKEEPING), repeated)
 
 
 def _with_evidence(alarms: Sequence[Alarm]) -> list[dict[str, object]]:

@@ -23,7 +23,6 @@ from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.overlaps import CallRule, KnownHarm
 from planc_runtime.plan.requests import Http
-from planc_vocabulary import excuses
 from planc_vocabulary.overlaps import ADVISORY, Harm
 
 _OF_BOTH_CALLS = (Harm.BOTH_SUCCEED, Harm.NOT_SERIAL, Harm.WRONG_ANSWER)
@@ -117,10 +116,10 @@ class Advisory(Enum):
 
 
 class Excuse(Enum):
-    """A difference that passes. Each value is the name of a row in the table of excuses."""
+    """A difference that passes. The judge applies the excuse of the same name."""
 
-    OTHER_REQUESTS = excuses.OTHER_REQUESTS.name
-    BOOKKEEPING = excuses.BOOKKEEPING.name
+    OTHER_REQUESTS = auto()
+    BOOKKEEPING = auto()
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,0 +1,27 @@
+"""The excuses that a pass of `explore together` rests on."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from planc_runtime.engine.record.claims import Explored
+from planc_runtime.history.verdict import Verdict
+from planc_vocabulary.excuses import BOOKKEEPING, OTHER_REQUESTS, PENDING_JOB
+from planc_vocabulary.phrases import first_few
+from planc_vocabulary.result_kinds import Excused
+
+_LISTED = 12
+
+
+def judge_exploration(claim: Explored) -> Verdict:
+    return claim.of_trials.excused_by(*_excuses(claim))
+
+
+def _excuses(claim: Explored) -> Iterator[Excused]:
+    for rule, trials in ((OTHER_REQUESTS, claim.other_requests), (BOOKKEEPING, claim.bookkeeping)):
+        if trials:
+            calls = first_few(sorted({each.call for each in trials}), _LISTED)
+            tables = first_few(sorted({table for each in trials for table in each.tables}), _LISTED)
+            yield rule.used(len(trials), calls=calls, tables=tables)
+    if repeated := sorted(set(claim.ignored_repetitions)):
+        yield PENDING_JOB.used(len(repeated), calls=first_few(repeated, _LISTED))
