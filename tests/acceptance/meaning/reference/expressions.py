@@ -117,11 +117,11 @@ def evaluate(expression, names):
             function=n.Name(id="all" | "any" | "count" as word),
             arguments=[n.Binary() | n.Unary() as condition],
         ) if condition.op not in ARITHMETIC:
-            return quantified(word, condition, for_each_item(condition, names))
+            return quantified(word, condition, for_each_item(condition, names), names)
         case n.Call(
             function=n.Name(id="all" | "any" as word), arguments=[n.Comprehension() as each]
         ):
-            return quantified(word, each.item, rounds(each.loops, names))
+            return quantified(word, each.item, rounds(each.loops, names), names)
         case n.Comprehension(item=item, loops=loops, key=None):
             return flat([evaluate(item, each) for each in rounds(loops, names)])
         case n.Comprehension(item=item, loops=loops, key=key):
@@ -188,7 +188,7 @@ def rounds(loops, names):
     return scopes
 
 
-def quantified(word, condition, scopes):
+def quantified(word, condition, scopes, names):
     """`all` and `any` stop at the item that decides them, even if a node before it is down."""
     truths, is_complete = [], not isinstance(scopes, Incomplete)
     for scope in scopes:
@@ -200,7 +200,7 @@ def quantified(word, condition, scopes):
             break
     if word == "count":
         return sum(truths)
-    return quantify(truths if is_complete else Incomplete(truths), decisive=word == "any")
+    return names[f"{word}()"].value(truths if is_complete else Incomplete(truths))
 
 
 def for_each_item(condition, names):

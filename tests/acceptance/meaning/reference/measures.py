@@ -196,6 +196,9 @@ class Measures:
             raise Unspecified
         run, lengths = runs[0], []
         answers = sorted(each.ended for each in requests if each.code == 200)
+        failed = [each.sent for each in requests if each.code != 200]
+        if any(abs(sent - answer) < REQUEST_TIME for sent in failed for answer in answers):
+            raise Unspecified  # The request may belong to the outage before that answer.
         for before, after in zip([run.start, *answers], [*answers, math.inf], strict=True):
             waiting = [each.sent for each in requests if before < each.sent < after]
             if not waiting:
