@@ -40,6 +40,8 @@ module.exports = grammar({
     [$.range_of, $._binary_sum],
     [$.spread, $._binary_sum],
     [$.forwarding, $.status_word],
+    [$.each_of, $.soft_name],
+    [$.zone_of, $.soft_name],
     [$._any_of_target_set, $.quantifier_call],
     // So does the word after the first one of a measure.
     [$.measured, $.soft_name],
@@ -1639,6 +1641,8 @@ module.exports = grammar({
       'downtime',
       'goodput',
       'throughput',
+      'each',
+      'zone',
     ),
 
     operation_word: $ => choice(

@@ -47,6 +47,8 @@ _TERMINALS = {
 }
 _HANDWRITTEN = frozenset({"name", "id", "number", "quantity", "text", "interpolation"})
 """Single-token rules and string content, which `_TAIL` defines by hand."""
+_NAMES_BY_LOOKAHEAD = ("each", "zone")
+"""Keywords that planc's lexer takes for names if no selection of nodes follows."""
 
 _HEAD = """\
 // The grammar of .plan files for editors, generated from grammar/planc_grammar/plan.lark:
@@ -91,6 +93,8 @@ module.exports = grammar({
     [$.range_of, $._binary_sum],
     [$.spread, $._binary_sum],
     [$.forwarding, $.status_word],
+    [$.each_of, $.soft_name],
+    [$.zone_of, $.soft_name],
     [$._any_of_target_set, $.quantifier_call],
     // So does the word after the first one of a measure.
     [$.measured, $.soft_name],
@@ -229,6 +233,8 @@ class _Printer:
     def body(self, rule: Rule) -> str:
         parts = [self.named(each, rule) if isinstance(each, Named) else self.text(each)
                  for each in self.present(rule)]  # fmt: skip
+        if rule.name == "soft_name":
+            parts += map(_quoted, _NAMES_BY_LOOKAHEAD)
         return parts[0] if len(parts) == 1 else f"choice(\n      {self.joined(parts)},\n    )"
 
     @staticmethod
