@@ -262,7 +262,9 @@ class IncidentTrials(Interruptions):
         services, job = self._services, self._entry.late
         workers = set(map(services.cluster_of, services.workers))
         has_worker = any(kind.cluster in workers for kind in job.commits)
-        if not has_worker or not job.tables.isdisjoint(tables_of(self._entry)):
+        # On SQLite, a quick job shares a read with its request, whose records then seem its own.
+        has_request = any(not e.sql and e.cluster not in workers for e in job.commits)
+        if not has_worker or not (has_request or job.tables.isdisjoint(tables_of(self._entry))):
             return frozenset()
         return job.tables & self._runner.observer.relevance.bookkeeping.logs
 
