@@ -6,14 +6,18 @@ import operator
 from collections.abc import Sequence
 from functools import reduce
 from itertools import product
-from math import inf, isinf, isnan
+from math import inf, isfinite, isnan
+from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
-from planc_vocabulary import decimals
+from planc_vocabulary.decimals import fraction_of
 
-_EXACT = {"+": decimals.add, "-": decimals.subtract, "*": decimals.multiply, "/": decimals.divide}
-_UNBOUNDED = {"+": operator.add, "-": operator.sub, "*": operator.mul, "/": operator.truediv}
+if TYPE_CHECKING:
+    from fractions import Fraction
+
+_OPERATORS = {"+": operator.add, "-": operator.sub, "*": operator.mul, "/": operator.truediv}
+_LARGEST_COUNT = 10_000_000
 _BITS_PER_BYTE = 8
 
 
@@ -65,12 +69,19 @@ def _result(symbol: str, operands: Sequence[tuple[float, Bounds]]) -> tuple[floa
 
 def _at_ends(symbol: str, left: float, right: float) -> tuple[float, ...]:
     """An infinite end stands for an unknown finite number, so `inf * 0` is 0."""
-    if not (isinf(left) or isinf(right)):
-        return (float(_EXACT[symbol](left, right)),)
-    found: float = _UNBOUNDED[symbol](left, right)
+    if isfinite(left) and isfinite(right):
+        return (float(_OPERATORS[symbol](_exact(left), _exact(right))),)
+    found: float = _OPERATORS[symbol](left, right)
     if not isnan(found):
         return (found,)
     return {"*": (0.0,), "/": (0.0, inf if left == right else -inf)}.get(symbol, (-inf, inf))
+
+
+def _exact(value: float) -> Fraction:
+    """A share is a rounded quotient of two counts. Those of 1/3 and 2/3 must add up to 100%."""
+    decimal = fraction_of(value)
+    quotient = decimal.limit_denominator(_LARGEST_COUNT)
+    return quotient if float(quotient) == value else decimal
 
 
 def _unit(symbol: str, operands: Sequence[Measurement]) -> str:

@@ -294,3 +294,11 @@ def test_an_availability_at_its_limit_is_exactly_that_limit() -> None:
         operations = [request("read", i / 20, i / 20 + LATENCY, e) for i, e in enumerate(errors)]
 
         assert measured("availability", operations).interval == Bounds.exactly(served / 100)
+
+
+def test_a_share_and_its_rest_add_up_to_the_whole() -> None:
+    for total in range(1, 40):
+        for part in range(total + 1):
+            shares = [Measurement(each / total, "ratio", total) for each in (part, total - part)]
+
+            assert computed("+", shares).value == 1
