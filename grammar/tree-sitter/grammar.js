@@ -17,10 +17,11 @@ module.exports = grammar({
 
   extras: $ => [/\s/, $.comment],
 
-  // '{' is listed only so that the scanner knows where a block can start.
+  // '{' is listed only so that the scanner knows where a block can start, and _after_keyword so
+  // that it knows when the last word may be a keyword instead of a name.
   externals: $ => [
     $._newline, $._row, $.quantity, $.percentile, '{',
-    $._measure_end, $._node_comma, $._error_sentinel,
+    $._measure_end, $._node_comma, $._after_keyword, $._error_sentinel,
   ],
 
   // Where two expressions adjoin, a space tells planc whether a bracket or a sign continues the
@@ -938,7 +939,7 @@ module.exports = grammar({
       $.python_call,
     ),
 
-    python_call: $ => seq('python', $.text, '(', optional($.arguments), ')'),
+    python_call: $ => seq('python', optional($._after_keyword), $.text, '(', optional($.arguments), ')'),
 
     _asking: $ => choice(
       $.client_call,
@@ -1425,7 +1426,7 @@ module.exports = grammar({
 
     all_of: $ => seq('all', 'of', $._population),
 
-    zone_of: $ => seq('zone', $.name, 'of', $._population),
+    zone_of: $ => seq('zone', optional($._after_keyword), $.name, 'of', $._population),
 
     _population: $ => choice(
       $._postfix,

@@ -70,10 +70,11 @@ module.exports = grammar({
 
   extras: $ => [/\\s/, $.comment],
 
-  // '{' is listed only so that the scanner knows where a block can start.
+  // '{' is listed only so that the scanner knows where a block can start, and _after_keyword so
+  // that it knows when the last word may be a keyword instead of a name.
   externals: $ => [
     $._newline, $._row, $.quantity, $.percentile, '{',
-    $._measure_end, $._node_comma, $._error_sentinel,
+    $._measure_end, $._node_comma, $._after_keyword, $._error_sentinel,
   ],
 
   // Where two expressions adjoin, a space tells planc whether a bracket or a sign continues the
@@ -305,6 +306,8 @@ def _definition(name: str, body: str) -> str:
         body = f"prec.dynamic(1, seq({body}, $._measure_end))"
     elif name == "client_token":
         body = f"prec.dynamic(1, {body})"  # Otherwise `call` is read as the name of a user.
+    elif name in ("python_call", "zone_of"):
+        body = body.replace("', ", "', optional($._after_keyword), ", 1)
     elif name == "measured_nodes":
         body = "seq($._population, repeat(seq(alias($._node_comma, ','), $._population)))"
     return f"    {name}: $ => {body},\n"

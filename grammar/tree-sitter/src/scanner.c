@@ -8,7 +8,7 @@
 #include <string.h>
 
 // In the order of `externals` in grammar.js.
-enum Token { NEWLINE, ROW, QUANTITY, PERCENTILE, BRACE, MEASURE_END, NODE_COMMA, ERROR_SENTINEL };
+enum Token { NEWLINE, ROW, QUANTITY, PERCENTILE, BRACE, MEASURE_END, NODE_COMMA, AFTER_KEYWORD, ERROR_SENTINEL };
 
 void *tree_sitter_plan_external_scanner_create(void) { return NULL; }
 void tree_sitter_plan_external_scanner_destroy(void *payload) { (void)payload; }
@@ -176,7 +176,7 @@ static bool next_word_is(TSLexer *lexer, const char *wanted) {
 
 // A measure takes every word that can continue it. Its last word can also be a name, which a
 // bracket, a field or the `=` of an argument continues.
-static bool continues_measure(TSLexer *lexer) {
+static bool continues_measure(TSLexer *lexer, const bool *valid) {
   static const char *const windows[] = {"during", "outside", "before", "after", "between", NULL};
   char word[9];
   int32_t first = lexer->lookahead;
@@ -187,7 +187,9 @@ static bool continues_measure(TSLexer *lexer) {
   read_word(lexer, word, sizeof word);
   if (strcmp(word, "in") == 0) return next_word_is(lexer, "bytes");
   if (strcmp(word, "over") == 0) return next_word_is(lexer, "time");
-  return strcmp(word, "of") == 0 || strcmp(word, "on") == 0 || is_one_of(word, windows);
+  if (strcmp(word, "of") == 0 || strcmp(word, "on") == 0 || is_one_of(word, windows)) return true;
+  // `zone` and `python` can be names, but not in `zone east of` and `python "helpers:pick"`.
+  return valid[AFTER_KEYWORD] && (first == '"' || (word[0] != '\0' && next_word_is(lexer, "of")));
 }
 
 static bool scan_measure_end(TSLexer *lexer, const bool *valid) {
@@ -199,7 +201,7 @@ static bool scan_measure_end(TSLexer *lexer, const bool *valid) {
     lexer->mark_end(lexer);
     return take(lexer, NODE_COMMA);
   }
-  return !continues_measure(lexer) && take(lexer, MEASURE_END);
+  return !continues_measure(lexer, valid) && take(lexer, MEASURE_END);
 }
 
 bool tree_sitter_plan_external_scanner_scan(void *payload, TSLexer *lexer, const bool *valid) {

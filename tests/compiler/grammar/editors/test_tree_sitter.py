@@ -73,6 +73,23 @@ def test_examples_of_the_reference(entry: Any, parse: Parse) -> None:
     assert list(wrong(parse(plan_of_entry(entry)))) == []
 
 
+@pytest.mark.parametrize(
+    "value",
+    [
+        "[each.id for each in zone]",
+        "open files of zone",
+        "open files of n1, zone east of store",
+        "availability on zone east of store",
+        'availability on python "helpers:pick"(store)',
+    ],
+)
+def test_what_follows_a_word_decides_whether_it_is_a_name(value: str, parse: Parse) -> None:
+    text = f'plan "x"\nlet value = {value}\n'
+
+    assert parse_plan(from_text(text))[1] == []
+    assert list(wrong(parse(text))) == []
+
+
 @pytest.mark.nightly
 @settings(max_examples=60, deadline=None, suppress_health_check=list(HealthCheck))
 @given(text=plan_texts())
