@@ -65,7 +65,7 @@ class Recovery:
         """Skip to the `{` at the end of this line, if the parser accepts a block there."""
         lexer = parser.lexer
         position = self.block_in_line(lexer)
-        if position is None:
+        if position is None or self.lacks_name(parser):
             return False
         if not parser.accepts("LBRACE"):
             for kind, value in _PLACEHOLDER_TOKENS:
@@ -77,6 +77,15 @@ class Recovery:
         lexer.position = position
         lexer.end = position
         return True
+
+    def lacks_name(self, parser: LalrParser) -> bool:
+        """Return whether a declaration's next keyword was read as its name, as in `workload on c`.
+
+        Keeping that declaration would cause a lookup error for each use of the intended name.
+        """
+        last = parser.symbols[-1]
+        word = parser.lexer.text[last.start : last.end]
+        return not parser.open_blocks and word.upper() in parser.expected()
 
     def block_in_line(self, lexer: Lexer) -> int | None:
         """Return the offset of the `{` that ends the current line, if there is one."""
