@@ -149,7 +149,7 @@ def _limit(measure: str, seen: list[Measured | None], holds: bool, random: Rando
 def _condition(value: str, seen: list[object], holds: bool, random: Random) -> str:
     match seen:
         case []:
-            return f"({value}) != none"
+            return f"[{value}] != []"
         case [bool() as truth]:
             return value if truth == holds else f"not ({value})"
         case [only]:
