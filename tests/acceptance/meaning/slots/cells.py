@@ -60,12 +60,24 @@ class Slot:
     def value(self) -> str:
         return self.plan[self.at.start : self.at.end]
 
+    @property
+    def is_measured(self) -> bool:
+        return any(isinstance(each, n.Measure) for each in walk(self.at.value))
+
     def has(self, setting: str) -> bool:
         return SAMPLES["groups"][self.group].get(setting, False)
 
     def filled(self, value: str, declaration: str = "") -> str:
-        """Return the plan with another value. A declaration goes last, so that no line moves."""
-        return f"{self.plan[: self.at.start]}{value}{self.plan[self.at.end :]}{declaration}\n"
+        """Return the plan with another value.
+
+        A declaration goes last, so that no line moves. That of a measure must follow its load, so
+        it goes before the line.
+        """
+        before, after = self.plan[: self.at.start], self.plan[self.at.end :]
+        if self.is_measured:
+            earlier, _, line = before.rpartition("\n")
+            return f"{earlier}\n{declaration}\n{line}{value}{after}"
+        return f"{before}{value}{after}{declaration}\n"
 
     def same_values(self) -> dict[str, str]:
         """Return a plan for each kind of expression that has the slot's own value."""

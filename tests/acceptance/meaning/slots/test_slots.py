@@ -22,8 +22,8 @@ from .positions import LITERALS, all_positions
 pytestmark = pytest.mark.process
 
 LISTED = tomllib.loads(Path(__file__).with_name("listed.toml").read_text("utf-8"))
-QUOTED, CONSTANT = ({e for row in LISTED[kind].values() for e in row} for kind in LISTED)
-NOT_CONSTANT = "PLC0308"
+QUOTED, CONSTANT, MEASURE = ({e for row in LISTED[kind].values() for e in row} for kind in LISTED)
+NOT_CONSTANT, NOT_A_MEASURE = "PLC0308", "PLC0303"
 ALWAYS_REFUSED = "statement.fault_call(for expr)"
 """The grammar has this position only so that the message can say where the duration belongs."""
 BY_GROUP = pytest.mark.parametrize("group", SAMPLES["groups"])
@@ -52,7 +52,7 @@ def test_each_position_has_a_sample_or_is_listed() -> None:
 
     assert sorted({*map(str, positions)} - literal - sampled) == [ALWAYS_REFUSED]
     assert sorted(literal ^ QUOTED) == []
-    assert sorted(CONSTANT - {*map(str, slots())}) == []
+    assert sorted((CONSTANT | MEASURE) - {*map(str, slots())}) == []
 
 
 def test_the_manual_has_the_same_list_with_reasons() -> None:
@@ -76,6 +76,8 @@ def test_any_expression_compiles_unless_a_constant_is_listed(project: Project, g
     for (slot, form, _), (plan, observed) in zip(cells, found, strict=True):
         if form == KNOWN_ONLY_IN_THE_RUN and str(slot) in CONSTANT:
             is_right = any(NOT_CONSTANT in each for each in observed.messages)
+        elif str(slot) in MEASURE:
+            is_right = any(NOT_A_MEASURE in each for each in observed.messages)
         else:
             is_right = observed.verdict == "compiled"
         if not is_right:
@@ -136,14 +138,14 @@ def test_the_tools_follow_a_name(project: Project, group: str, monkeypatch, caps
     monkeypatch.chdir(project.root)
     path = "plans/named.plan"
     for slot in slots_of(group):
-        if (plan := slot.same_values().get("name")) is None:
+        if (plan := slot.same_values().get("name")) is None or str(slot) in MEASURE:
             continue
         Path(path).write_text(plan)
 
         statuses = [main([verb, path]) for verb in ("show", "explain")]
         main(["lint", path])
         index = project_index.Project(project.root)
-        sites = rename_symbol.rename(index, path, slot.at.start, "taken")[path]
+        sites = rename_symbol.rename(index, path, plan.index("given"), "taken")[path]
 
         output = "".join(capsys.readouterr())
         assert statuses == [0, 0], plan + output

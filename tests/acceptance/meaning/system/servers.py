@@ -10,7 +10,8 @@ from shop_node import Shop
 
 async def counter(node):
     file = node.data / "count"
-    stored = int(file.read_text()) if file.exists() else node.params["first"]
+    text = file.read_text() if file.exists() else ""  # A power cut can leave it empty.
+    stored = int(text) if text else node.params["first"]
     process = Counter(node.index, node.planted, stored)
 
     def answer(operation, *arguments):
