@@ -97,10 +97,10 @@ class _FlowResolver(StatementResolver):
                 return m.RepeatTimes(span=node.span, times=once, body=steps) if steps else None
         return super().unmarked(node, scope, context)
 
-    def monitored_condition(self, node: n.Expr | n.CallOutcome, scope: Scope) -> m.Condition:
+    def repeated_condition(self, node: n.Expr | n.CallOutcome, scope: Scope) -> m.Condition:
         if isinstance(node, n.CallOutcome):
             return self.calls.outcome(node, scope)
-        return super().monitored_condition(node, scope)
+        return super().repeated_condition(node, scope)
 
     def poll_scope(self, call: m.Call, scope: Scope) -> Scope:
         assert isinstance(call, m.FlowCall)

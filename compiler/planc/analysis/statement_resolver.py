@@ -218,7 +218,10 @@ class StatementResolver:
         return m.Abort(span=node.span, condition=found)
 
     def monitored_condition(self, node: n.Expr | n.CallOutcome, scope: Scope) -> m.Condition:
-        return resolve_condition(self.calls, node, scope.watching(), "the condition")
+        return self.repeated_condition(node, scope.watching())
+
+    def repeated_condition(self, node: n.Expr | n.CallOutcome, scope: Scope) -> m.Condition:
+        return resolve_condition(self.calls, node, scope, "the condition")
 
     def positive_duration(self, node: n.Expr, scope: Scope, what: str) -> m.Expression:
         return self.resolver.amount(node, scope, "duration", what, positive=True)
@@ -328,7 +331,7 @@ class StatementResolver:
             case n.RepeatUntil(condition=goal, within=within, body=body):
                 return m.RepeatUntil(
                     span=span,
-                    condition=resolve_condition(self.calls, goal, scope, "the condition"),
+                    condition=self.repeated_condition(goal, scope),
                     within=self.positive_duration(within, scope, "`within`"),
                     body=self.block(body, scope, context.same()),
                 )
