@@ -49,7 +49,9 @@ def check(plan: Subject) -> Iterator[Finding]:
             keys.update(m.references(each))
     implied = {each.span for each in plan.plan.declarations if each.key in keys}
     uses = [used_names([node]) for node in plan.file.tree.declarations]
+    header = plan.file.tree.header
     use_counts = Counter(name for names in uses for name in names)
+    use_counts.update(used_names([header] if header else []))
     for node, own in zip(plan.file.tree.declarations, uses, strict=True):
         if not isinstance(node, Declared) or node.span in implied:
             continue

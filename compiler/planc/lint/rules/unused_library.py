@@ -44,9 +44,8 @@ from planc.syntax import nodes as n
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    names = used_names(
-        [each for each in plan.file.tree.declarations if not isinstance(each, n.Use)]
-    )
+    parts = (plan.file.tree.header, *plan.file.tree.declarations)
+    names = used_names(each for each in parts if each and not isinstance(each, n.Use))
     needed = {key.partition("#")[0] for key in _keys(plan.plan)}
     for node in plan.file.tree.declarations:
         if not isinstance(node, n.Use):

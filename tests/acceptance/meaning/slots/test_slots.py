@@ -145,7 +145,8 @@ def test_the_tools_follow_a_name(project: Project, group: str, monkeypatch, caps
         statuses = [main([verb, path]) for verb in ("show", "explain")]
         main(["lint", path])
         index = project_index.Project(project.root)
-        sites = rename_symbol.rename(index, path, plan.index("given"), "taken")[path]
+        use = plan.rindex("given") if slot.is_measured else slot.at.start
+        sites = rename_symbol.rename(index, path, use, "taken")[path]
 
         output = "".join(capsys.readouterr())
         assert statuses == [0, 0], plan + output

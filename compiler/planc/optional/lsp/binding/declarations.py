@@ -88,8 +88,9 @@ class DeclarationBinder(StatementBinder):
                 self.of_service(node)
             case n.Cluster():
                 self.of_cluster(node)
-            case n.Client(name=name, body=body):
+            case n.Client(name=name, reference=reference, body=body):
                 self.words = _SERVICE_BUILTINS
+                self.visit_all(reference)
                 for each in body:
                     if isinstance(each, n.Operation):
                         self.operation(name, each)
@@ -118,6 +119,7 @@ class DeclarationBinder(StatementBinder):
                 case n.Ports(ports=ports):
                     for port in ports:
                         self.member(node.name, "port", port.name)
+                        self.visit_all(port.when)
                 case n.Setting(word="param", arguments=(n.Name() as param, value)):
                     self.member(node.name, "param", param)
                     self.visit_all(value)

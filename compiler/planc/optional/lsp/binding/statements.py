@@ -229,7 +229,7 @@ class StatementBinder(ScopeRecorder):
         for each in node.arguments:
             if node.word in ("severity", "stress", "route") and isinstance(each, n.Name):
                 self.name(each, Undeclared(node.word, each.id))
-            elif node.word != "header" or not isinstance(each, n.Name):
+            else:
                 self.visit_all(each)
 
 
