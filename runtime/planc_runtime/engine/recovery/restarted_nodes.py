@@ -72,6 +72,8 @@ class RestartedNodes:
     faults: ActiveFaults
     probes: Probes
     wait_ready: WaitReady
+    leaves_followers: bool
+    """True if a load may avoid followers, and so cannot show whether they refuse by design."""
     _incarnations: list[_Incarnation] = field(default_factory=list)
     _bypassed: list[_Incarnation] = field(default_factory=list)
     """Those that no load can reach, and whose cluster got calls that only other nodes answered."""
@@ -190,6 +192,8 @@ class RestartedNodes:
     def _is_untested(self, each: _Incarnation) -> bool:
         """Return whether a load has never happened to ask a node, and saw no node refuse it."""
         if each.workload is None or each.until < inf or each.node.spare:
+            return False
+        if self.leaves_followers and "leader" in each.node.service.roles:
             return False
         faults = [fault.record for fault in self.faults.all]
         if any(e.kind in DAMAGING and each.node.display_name in e.targets for e in faults):

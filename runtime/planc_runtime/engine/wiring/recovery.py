@@ -56,6 +56,14 @@ def build_recovery(
         errors,
         StuckLoads(errors),
         InterruptedFlows(recorder, oplog, phases, faults, circumstances, sender, retries),
-        RestartedNodes(topology, oplog, phases, faults, restart_probes, is_ready),
+        RestartedNodes(
+            topology,
+            oplog,
+            phases,
+            faults,
+            restart_probes,
+            is_ready,
+            config.strategy.leaves_followers,
+        ),
         statements.steps.claims,
     )
