@@ -15,9 +15,10 @@ from pathlib import Path
 from planc_host.output_folders import COVERAGE
 from planc_host.private_folders import parent_of_private_folders, private_folder
 from planc_runtime.engine.scenario_folder import writing
+from planc_runtime.results.redaction import RECORD
 from planc_runtime.results.summary import FILE_NAME as SUMMARY
 
-_FILES_WITH_PATHS = (SUMMARY, "events.jsonl", f"{COVERAGE}/**/*.json")
+_FILES_WITH_PATHS = (SUMMARY, RECORD, "events.jsonl", f"{COVERAGE}/**/*.json")
 """Logs keep their text, because other files have offsets into them."""
 
 
