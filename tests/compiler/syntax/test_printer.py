@@ -26,6 +26,7 @@ from planc.syntax.printer.generated_nodes import (
 )
 from planc.syntax.traversal import substitute, walk, with_fields
 from planc.tools.format import format_source
+from planc_vocabulary.measures import WORD_MEASURES
 from support import launch
 
 HERE = Path(__file__).parent
@@ -164,6 +165,13 @@ def without_source(node: n.Node) -> n.Node:
     return with_fields(substitute(node, without_source), span=GENERATED)
 
 
+def as_in_let(node: n.Node) -> n.Node:
+    """A measure of one word parses as a name except right after `expect`. The resolver reads it."""
+    if isinstance(node, n.Measure) and node == n.Measure(GENERATED, node.name):
+        return name(node.name) if node.name in WORD_MEASURES else node
+    return substitute(node, as_in_let)
+
+
 def stands_alone(node: n.Expr) -> bool:
     """A named argument is printed with its call, and `python "a:b"` is part of a declaration."""
     is_reference = isinstance(node, n.PythonCall) and node.arguments is None
@@ -186,7 +194,7 @@ def test_the_expressions_and_faults_of_all_plans_parse_back() -> None:
                 assert statement(printer.text(with_fields(node, span=GENERATED))) == node
                 seen.add(node)
             elif isinstance(node, n.Expr) and stands_alone(node):
-                assert expression(printer.text(without_source(node))) == node, path
+                assert expression(printer.text(without_source(node))) == as_in_let(node), path
                 seen.add(node)
     assert len({each.kind for each in seen if isinstance(each, n.Fault)}) > 30
     assert len(seen) > 3000
