@@ -27,7 +27,7 @@ class SqlStatement:
     """One round trip that executes SQL. Logins, pings and mere preparations are none.
 
     A transaction that ends without a statement, as at the end of a pipeline, appears as a `COMMIT`
-    or a `ROLLBACK`.
+    or a `ROLLBACK`. MySQL answers each statement of a batch separately, so each of them is one.
     """
 
     sender: str
@@ -91,5 +91,10 @@ class StatementWatch(Protocol):
 class WatchesStatements(Protocol):
     """A world with real processes. `Settings.faults` has to contain `SQL_STATEMENTS`."""
 
-    async def watch_statements(self, servers: Collection[str]) -> StatementWatch:
-        """Watch the answers of the nodes `servers`, and the SQLite files of all nodes."""
+    async def watch_statements(
+        self, servers: Collection[str], undoing_timeouts: Collection[str] = ()
+    ) -> StatementWatch:
+        """Watch the answers of the nodes `servers`, and the SQLite files of all nodes.
+
+        At the servers in `undoing_timeouts`, the timeout of a lock undoes the whole transaction.
+        """

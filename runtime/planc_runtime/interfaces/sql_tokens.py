@@ -34,6 +34,7 @@ _ESCAPED_STRING = r"'(?:[^'\\]++|\\.|'')*+'?"
 _DOLLAR_STRING = r"(?<![\w$])(?P<tag>\$(?:[^\W\d]\w*+)?\$).*?(?:(?P=tag)|\Z)"
 _BLOCK_COMMENT = r"/\*.*?(?:\*/|\Z)"
 _KINDS = {each.value: each for each in TokenKind}
+_BODY = re.compile(r"\s*+create\b.*\bbegin\s++atomic\b(?!\s*+end\b)", re.IGNORECASE | re.DOTALL)
 _COMMENT_BORDER = re.compile(r"/\*|\*/")
 
 
@@ -84,7 +85,24 @@ def statements(sql: str, dialect: Dialect) -> list[list[Token]]:
             found += ([each] for each in others)
         else:
             found[-1].append(token)
-    return [each for each in found if any(map(_has_content, each))]
+    found = [each for each in found if any(map(_has_content, each))]
+    return _with_whole_bodies(found) if found[1:] and dialect is Dialect.POSTGRES else found
+
+
+def _with_whole_bodies(parts: list[list[Token]]) -> list[list[Token]]:
+    """Join the parts of each `BEGIN ATOMIC a; b; END` of a routine, and each `(a; b)` of a rule."""
+    found: list[list[Token]] = []
+    depth, is_in_body = 0, False
+    for part in parts:
+        if depth > 0 or is_in_body:
+            found[-1] += (Token(TokenKind.CODE, ";"), *part)
+        else:
+            found.append(part)
+        code = " ".join(each.text for each in part if each.kind is TokenKind.CODE)
+        depth += code.count("(") - code.count(")")
+        # Each statement of a body has its semicolon, so the `END` stands alone.
+        is_in_body = code.strip().lower() != "end" if is_in_body else bool(_BODY.match(code))
+    return found
 
 
 def _has_content(token: Token) -> bool:

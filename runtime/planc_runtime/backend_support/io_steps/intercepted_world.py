@@ -23,11 +23,13 @@ class InterceptedWorld(WatchedWorld):
     _steps: RemoteStepWatch | None = None
     _statements: StatementWatches | None = None
 
-    async def watch_statements(self, servers: Collection[str]) -> StatementWatch:
+    async def watch_statements(
+        self, servers: Collection[str], undoing_timeouts: Collection[str] = ()
+    ) -> StatementWatch:
         if self._statements is None:
             reason = self.missing.get(AT_STEP, UNPREPARED)
             raise NotSupported(self.name, "watch SQL statements", help=reason)
-        return await self._statements.watch(servers)
+        return await self._statements.watch(servers, undoing_timeouts)
 
     def _open_watches(self, faults: frozenset[str], now: Callable[[], float], folder: Path) -> None:
         if AT_STEP in faults:

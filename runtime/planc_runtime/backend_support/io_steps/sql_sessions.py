@@ -15,6 +15,7 @@ from itertools import islice
 from typing import NamedTuple
 
 from planc_runtime.backend_support.io_steps.attempt import MAX_CONTENT
+from planc_runtime.backend_support.io_steps.mysql_errors import DEFINITIONS, Ending, ending_of
 from planc_runtime.backend_support.io_steps.requests import LAST_PREPARED, MYSQL_LOGIN
 from planc_runtime.backend_support.io_steps.sql_labels import label_of
 from planc_runtime.backend_support.io_steps.sql_transactions import Answered, Transaction, words_of
@@ -33,7 +34,7 @@ _TLS_HANDSHAKE = re.compile(rb"[\x14-\x16]\x03")
 _STATUS_LENGTH = 32
 """The bytes of a server's message that contain its tag or status."""
 _WRITES = frozenset({"INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE", "TRUNCATE", "CALL", "LOAD"})
-_TRANSACTION_VERBS = frozenset({"SAVEPOINT", "RELEASE", "ROLLBACK", "COMMIT", "XA"})
+_TRANSACTION_VERBS = DEFINITIONS | {"BEGIN", "SAVEPOINT", "RELEASE", "ROLLBACK", "COMMIT", "XA"}
 _PREPARATIONS = frozenset({"PREPARE", "DEALLOCATE"})
 _PING = re.compile(r"\s*+(?:/\*[^*]*+\*/\s*+)?(?:select|do)\s++1[\s;]*+", re.IGNORECASE)
 
@@ -41,6 +42,8 @@ _PING = re.compile(r"\s*+(?:/\*[^*]*+\*/\s*+)?(?:select|do)\s++1[\s;]*+", re.IGN
 class Session:
     obstacle = ""
     """What makes the bytes unreadable. `receive` then only signals that some have arrived."""
+    timeout_undoes_all = False
+    """Whether the server has `innodb_rollback_on_timeout`, which its errors do not show."""
 
     def receive(self, data: bytes) -> None:
         """Read the next bytes of the client."""
@@ -106,7 +109,9 @@ class _Command(NamedTuple):
 
     verb: str = ""
     words: tuple[str, ...] = ()
-    """Its words, if it controls a transaction."""
+    """Its words, if it can control a transaction."""
+    label: str = ""
+    sql: str = ""
 
 
 class _Readable(Session):
@@ -130,14 +135,10 @@ class _Readable(Session):
     def _read_answer(self, header: bytes, body: bytes) -> None:
         raise NotImplementedError
 
-    def _begin_result(self, text: bytes) -> tuple[_Command, ...]:
-        """Report a statement, and return its commands."""
-        sql = text.decode(errors="replace")
-        label, commands = _describe(sql, self._dialect)
+    def _report(self, label: str, sql: str) -> None:
         if label:
             self._current = Answered(label, sql, dialect=self._dialect)
             self._found.append(self._current)
-        return commands
 
     def _reported(self, verb: str) -> Answered:
         """A transaction can end without a statement, as at the Sync of a pipeline."""
@@ -151,13 +152,13 @@ def _describe(sql: str, dialect: Dialect) -> tuple[str, tuple[_Command, ...]]:
     """Return the label of the most telling statement of a text, and the commands of all."""
     if _PING.fullmatch(sql):
         return "", ()
-    labels, commands = [], []
-    for statement in statements(sql, dialect):
+    commands, parts = [], statements(sql, dialect)
+    for statement in parts:
         verb = _verb(label := label_of(statement) or "")
         words = words_of(statement, dialect) if verb in _TRANSACTION_VERBS else ()
-        commands.append(_Command(verb, words))
-        if verb not in _PREPARATIONS:
-            labels.append(label)
+        text = "".join(each.text for each in statement).strip() if parts[1:] else sql
+        commands.append(_Command(verb, words, "" if verb in _PREPARATIONS else label, text))
+    labels = (each.label for each in commands)
     label = max(labels, key=lambda each: (_verb(each) in _WRITES, " " in each), default="")
     # What a cursor is called differs from run to run.
     return stable_label(label) if _verb(label) in ("FETCH", "MOVE") else label, tuple(commands)
@@ -233,7 +234,9 @@ class _Postgres(_Readable):
     def _result(self, kind: bytes, body: bytes) -> None:
         request, text = self._waiting[0]
         if not self._has_begun:
-            self._has_begun, self._commands = True, deque(self._begin_result(text))
+            label, commands = _describe(sql := text.decode(errors="replace"), self._dialect)
+            self._has_begun, self._commands = True, deque(commands)
+            self._report(label, sql)
         command = self._commands[0] if self._commands else _Command()
         if self._awaits_second_phase and command.verb:
             self._awaits_second_phase = False
@@ -292,13 +295,17 @@ class _Postgres(_Readable):
 
 
 class _MySql(_Readable):
+    """Each statement of a batch has its own result, and is reported with it."""
+
     _QUERY, _PREPARE, _EXECUTE, _CLOSE, _BULK_EXECUTE = b"\x03", b"\x16", b"\x17", b"\x19", b"\xfa"
     _UNANSWERED = (b"\x01", b"\x18", _CLOSE)
-    _OK, _END, _ERROR = b"\0", b"\xfe", b"\xff"
-    _DEADLOCK = (1213).to_bytes(2, "little")
+    _FETCH = b"\x1c"
+    _OK, _END, _ERROR, _PROGRESS = b"\0", b"\xfe", b"\xff", b"\xff\xff\xff"
+    _EOF_LENGTH, _FULL_LENGTH = 5, 0xFFFFFF
     _IN_TRANSACTION, _AUTOCOMMIT, _MORE_RESULTS = 1, 2, 8
     _RUNS_STATEMENTS = ("EXECUTE", "BEGIN", "SET")
     """The verbs that can hide a write, as in `BEGIN NOT ATOMIC` and `SET STATEMENT`."""
+    _NEVER_COMMIT = ("", "SELECT", "SHOW", "SAVEPOINT", "INSERT", "UPDATE", "DELETE", "REPLACE")
     _NO_ATTRIBUTES = b"\0\x01"
 
     def __init__(self) -> None:
@@ -308,6 +315,11 @@ class _MySql(_Readable):
         """The open commands, each with the sequence number of its last packet."""
         self._continuation: int | None = None
         """The number that continues a result. It starts again after 255."""
+        self._commands: deque[_Command] = deque()
+        """Those of the current text that have not ended. The first one is being answered."""
+        self._eofs_left = 0
+        """How many EOF packets can still come in the rows that are being sent."""
+        self._has_begun = self._is_anticipated = self._is_continued = False
         self._autocommits = True
 
     @staticmethod
@@ -323,56 +335,101 @@ class _MySql(_Readable):
             elif body[:1] == self._CLOSE and not self._waiting:
                 self._prepared.pop(body[1:5], None)
 
-    def _read_answer(self, header: bytes, body: bytes) -> None:
-        number = header[3]
-        if self._waiting and number == self._waiting[0][0] + 1 and number != self._continuation:
-            self._first_packet(self._waiting.popleft()[1], body)
-        elif body[:1] == self._ERROR:
-            self._failed(body)
-        self._continuation = 1 if not number and body[:1] not in (self._END, self._ERROR) else None
+    def answer(self, data: bytes) -> list[Answered]:
+        found = super().answer(data)
+        # The status comes only at the end of a long result, so its success is anticipated.
+        if found and self._eofs_left and not self._is_anticipated:
+            self._executed(self._commands[0])
+            self._is_anticipated = True
+            if not self._in_transaction:
+                self._transaction.commit()
+        return found
 
-    def _first_packet(self, request: bytes, answer: bytes) -> None:
-        command, argument, kind = request[:1], request[1:], answer[:1]
-        text = b""
+    def _read_answer(self, header: bytes, body: bytes) -> None:
+        number, length = header[3], self._length(header)
+        if self._waiting and number == self._waiting[0][0] + 1 and number != self._continuation:
+            self._begin_answer(self._waiting.popleft()[1], body)
+        if self._commands and not self._is_continued and not body.startswith(self._PROGRESS):
+            self._read_result(body, length)
+        self._is_continued = length == self._FULL_LENGTH
+        self._continuation = 1 if not number and self._commands else None
+
+    def _begin_answer(self, request: bytes, answer: bytes) -> None:
+        command, argument = request[:1], request[1:]
+        self._commands.clear()
+        self._eofs_left, self._has_begun, self._is_anticipated = 0, False, False
         if command == self._PREPARE:
             self._prepared[LAST_PREPARED] = argument
-            if kind == self._OK:
+            if answer[:1] == self._OK:
                 self._prepared[answer[1:5]] = argument
-            return
-        if command == self._QUERY:
-            text = argument.removeprefix(self._NO_ATTRIBUTES)
-        elif command in (self._EXECUTE, self._BULK_EXECUTE):
-            text = self._prepared.get(argument[:4], b"EXECUTE")
-        commands = self._begin_result(text)
-        if kind == self._ERROR:
-            self._failed(answer)
-            return
-        for each in commands:
-            self._executed(each)
-        has_affected_rows = kind == self._OK and answer[1:2] != b"\0"
-        if has_affected_rows and commands and commands[0].verb in self._RUNS_STATEMENTS:
-            self._transaction.write(self._current)
-        if kind == self._OK and not (status := _status(answer)) & self._MORE_RESULTS:
-            self._autocommits = bool(status & self._AUTOCOMMIT)
-            self._in_transaction = bool(status & self._IN_TRANSACTION)
-        if commands and not self._in_transaction:
-            self._transaction.commit()
-        elif not self._in_transaction:
-            # A command without SQL ends a transaction only by resetting the connection.
-            self._transaction.roll_back()
+        elif command != self._FETCH:
+            text = b""
+            if command == self._QUERY:
+                text = argument.removeprefix(self._NO_ATTRIBUTES)
+            elif command in (self._EXECUTE, self._BULK_EXECUTE):
+                text = self._prepared.get(argument[:4], b"EXECUTE")
+            _, commands = _describe(text.decode(errors="replace"), self._dialect)
+            self._commands += commands or [_Command()]
 
-    def _failed(self, error: bytes) -> None:
-        """An error has no status, and undoes only its own statement, unless it is a deadlock."""
-        if error[1:3] == self._DEADLOCK:
+    def _read_result(self, packet: bytes, length: int) -> None:
+        kind, command = packet[:1], self._commands[0]
+        if not self._has_begun:
+            self._has_begun = True
+            self._report(command.label, command.sql)
+        if kind == self._ERROR:
+            self._failed(command, int.from_bytes(packet[1:3], "little"))
+        elif not self._eofs_left:
+            if kind == self._OK:
+                self._ended(_status(packet), has_affected_rows=packet[1:2] != b"\0")
+            else:
+                self._eofs_left = 2
+        elif kind == self._END and length < self._FULL_LENGTH:
+            # Newer clients get no EOF after the columns, and a longer packet after the rows.
+            is_eof = length == self._EOF_LENGTH
+            self._eofs_left = self._eofs_left - 1 if is_eof else 0
+            # A procedure ends with an OK packet, after any number of results with rows.
+            if not self._eofs_left and command.verb != "CALL":
+                self._ended(packet[3] if is_eof else _status(packet))
+
+    def _ended(self, status: int, *, has_affected_rows: bool = False) -> None:
+        command = self._commands.popleft()
+        in_transaction = bool(status & self._IN_TRANSACTION)
+        if not self._is_anticipated:
+            if command.verb in self._NEVER_COMMIT and not in_transaction:
+                # An earlier error or a reset of the connection has ended the transaction.
+                self._transaction.roll_back()
+            self._executed(command)
+        if has_affected_rows and command.verb in self._RUNS_STATEMENTS:
+            self._transaction.write(self._current)
+        if not status & self._MORE_RESULTS:
+            # The rest is the body of a compound statement, or of a routine that is only defined.
+            for each in () if command.verb in ("CREATE", "ALTER") else self._commands:
+                self._executed(each)
+            self._commands.clear()
+        elif not self._commands:
+            # `EXECUTE` can run a procedure, whose further results have no text.
+            self._commands.append(_Command("CALL"))
+        self._has_begun = self._is_anticipated = False
+        self._autocommits, self._in_transaction = bool(status & self._AUTOCOMMIT), in_transaction
+        if not in_transaction:
+            self._transaction.commit()
+
+    def _failed(self, command: _Command, code: int) -> None:
+        self._commands.clear()
+        self._eofs_left = 0
+        ending = ending_of(command.words, code, timeout_undoes_all=self.timeout_undoes_all)
+        if ending is Ending.COMMIT:
+            self._transaction.commit()
+        elif ending is Ending.ROLLBACK:
             self._transaction.roll_back()
-            self._in_transaction = False
+        self._in_transaction &= ending is None
 
     def _executed(self, command: _Command) -> None:
         """The status shows that a transaction has ended, but not whether it was committed."""
         if command.verb in _WRITES:
             self._transaction.write(self._current)
             self._in_transaction |= not self._autocommits
-        elif command.verb in ("BEGIN", "START", "COMMIT"):
+        elif command.verb in ("BEGIN", "START", "COMMIT") and "atomic" not in command.words[:3]:
             self._transaction.commit()
             self._in_transaction = command.verb != "COMMIT"
         elif command.verb == "ROLLBACK" or command.words[:2] == ("xa", "rollback"):

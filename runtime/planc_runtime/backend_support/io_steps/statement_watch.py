@@ -77,6 +77,7 @@ class _Watch:
 
     owner: StatementWatches
     servers: Collection[str]
+    undoing_timeouts: Collection[str]
     statements: list[SqlStatement] = field(default_factory=list)
     blind_spots: list[str] = field(default_factory=list)
     holds: list[_Hold] = field(default_factory=list)
@@ -133,8 +134,8 @@ class StatementWatches:
             self._web_nodes.add(node)
         return {**self.interceptors.settings(node), "sockets": node not in self._web_nodes}
 
-    async def watch(self, servers: Collection[str]) -> _Watch:
-        self.watches.add(watch := _Watch(self, servers))
+    async def watch(self, servers: Collection[str], undoing_timeouts: Collection[str]) -> _Watch:
+        self.watches.add(watch := _Watch(self, servers, undoing_timeouts))
         self.epoch += 1
         for node in sorted(self._web_nodes.intersection(servers)):
             watch.blind_spots.append(f"{node} does not declare the port of its database")
@@ -148,6 +149,7 @@ class StatementWatches:
             "epoch": self.epoch,
             "stops": any(not hold.statement.done() for hold in holds),
             "ignored": list(self._other_addresses - self._nodes.keys()),
+            "timeout_undoes_all": any(node in each.undoing_timeouts for each in self.watches),
         }
 
     def handle(self, interceptor: Interceptor, message: dict[str, Any]) -> None:

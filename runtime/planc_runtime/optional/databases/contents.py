@@ -59,6 +59,10 @@ class Databases(Protocol):
         """Whether there is a cache or a broker, whose data planc cannot compare."""
 
     @property
+    def undoing_timeouts(self) -> Sequence[str]:
+        """The servers that say that the timeout of a lock undoes the whole transaction."""
+
+    @property
     def is_disposable(self) -> bool:
         """Whether all data ends with the scenario, even if it cannot be restored."""
 

@@ -48,6 +48,8 @@ class _Scan:
 class Database(ABC):
     errors: tuple[type[Exception], ...]
     """The base classes of the driver's errors."""
+    timeout_undoes_all = False
+    """Whether the server has `innodb_rollback_on_timeout`."""
 
     def __init__(self, host: Host, name: str, pool: RowPool, ownership: Ownership) -> None:
         self.host, self.name = host, name

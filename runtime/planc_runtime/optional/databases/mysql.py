@@ -43,6 +43,8 @@ _ACCESS_DENIED = (1044, 1045, 1130, 1698)
 _SETTINGS = f"""set names utf8mb4, sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES',
 time_zone = '+00:00', foreign_key_checks = 0, sql_safe_updates = 0, group_concat_max_len = 1 << 26,
 lock_wait_timeout = {LOCK_TIMEOUT}, innodb_lock_wait_timeout = {LOCK_TIMEOUT}"""
+_ROLLBACK_ON_TIMEOUT = """show global variables
+where variable_name = 'innodb_rollback_on_timeout' and value = 'ON'"""
 _DEFINITIONS = """show global status where variable_name
 in ('Com_alter_table', 'Com_drop_table', 'Com_rename_table', 'Com_create_table')"""
 _CREATION_TIMES = """select table_name, create_time, engine, create_time > now() - interval 2 second
@@ -102,6 +104,7 @@ class MysqlDatabase(ServerDatabase):
         self._creation_times: list[Any] = []
         self._connection = connect(self._server, self._login, self.name)
         self._fetch(_SETTINGS)
+        self.timeout_undoes_all = bool(self._fetch(_ROLLBACK_ON_TIMEOUT))
         # At the level `serializable`, a read would lock the application's rows.
         self._fetch("set session transaction isolation level repeatable read")
         self._connection.autocommit(False)

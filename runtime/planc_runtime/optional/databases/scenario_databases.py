@@ -51,6 +51,7 @@ class Overview(NamedTuple):
     unread_tables: Sequence[str] = ()
     has_unread_database: bool = False
     has_other_store: bool = False
+    undoing_timeouts: Sequence[str] = ()
     is_disposable: bool = False
 
 
@@ -110,6 +111,7 @@ class ScenarioDatabases(Discovery[Database]):
             ],
             has_unread_database=bool(self._notes.keys() - other_stores),
             has_other_store=bool(other_stores),
+            undoing_timeouts=[e.host.node.machine for e in self._databases if e.timeout_undoes_all],
             is_disposable=not self._ownership.veto
             and all(e.is_disposable for e in self._databases),
         )

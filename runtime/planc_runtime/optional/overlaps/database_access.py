@@ -121,6 +121,10 @@ class _WorkerDatabases:
         return self._overview.has_other_store
 
     @property
+    def undoing_timeouts(self) -> Sequence[str]:
+        return self._overview.undoing_timeouts
+
+    @property
     def is_disposable(self) -> bool:
         return self._overview.is_disposable
 

@@ -46,7 +46,9 @@ async def explore_together(
             stack.push_async_callback(databases.close)
             with suppress(NotSupported):
                 if isinstance(run.world, WatchesStatements):
-                    watch = await run.world.watch_statements(databases.servers)
+                    watch = await run.world.watch_statements(
+                        databases.servers, databases.undoing_timeouts
+                    )
                     stack.push_async_callback(watch.close)
             sender = Sender(run.context, requests.executor, factory)
             stack.push_async_callback(sender.close)

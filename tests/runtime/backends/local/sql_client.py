@@ -19,7 +19,18 @@ def attempt(function: Any, *arguments: Any) -> None:
         function(*arguments)
 
 
-NAMES: dict[str, Any] = {"load": importlib.import_module, "attempt": attempt, "report": report}
+def execute_all(cursor: Any, sql: str) -> None:
+    cursor.execute(sql)
+    while cursor.nextset():
+        pass
+
+
+NAMES: dict[str, Any] = {
+    "load": importlib.import_module,
+    "attempt": attempt,
+    "execute_all": execute_all,
+    "report": report,
+}
 
 
 class Handler(socketserver.StreamRequestHandler):

@@ -9,8 +9,9 @@ import re
 import shutil
 import sys
 import tempfile
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
+from itertools import product
 from pathlib import Path
 
 import pytest
@@ -36,6 +37,7 @@ POSTGRES = """$0 -D pg -U postgres -N -E UTF8 --no-locale
 MARIADB = """mkdir -p db/test
     exec $0 --no-defaults --datadir=$PWD/db --socket=socket --bind-address=$1 --skip-grant-tables \
     --skip-name-resolve --innodb-log-file-size=4M --ssl-cert=$PWD/cert --ssl-key=$PWD/key"""
+BATCHES = "autocommit=True, ssl_disabled=True, client_flag=1 << 16"
 INSERT = "insert into jars values ({0})"
 VARIANTS = pytest.mark.parametrize(
     ("backend", "faults"),
@@ -70,9 +72,9 @@ class System(ClusterFixture):
             assert self.node("db").exit_status is None, self.node("db").log.read()
             await asyncio.sleep(0.1)
 
-    async def begin_watch(self, *servers: str) -> None:
+    async def begin_watch(self, *servers: str, undoing_timeouts: Sequence[str] = ()) -> None:
         assert isinstance(self.world, WatchesStatements)
-        self.watch = await self.world.watch_statements(servers)
+        self.watch = await self.world.watch_statements(servers, undoing_timeouts)
 
     async def do(self, expression: str) -> None:
         assert await self.request("web", expression) == "done"
@@ -137,13 +139,36 @@ async def check_ledger(system: System, *own: str) -> None:
     texts += ["rollback to A", "rollback work to savepoint b", "wrong", *[INSERT] * 8]
     blocks = [draw.choice(texts).format(row) for row in range(1000, 1600)]
     script = [sql for each in [*blocks, "rollback"] for sql in each.split("|")]
-    await system.do(f"[attempt(a.execute, sql) for sql in {script!r}]")
+    await system.do(f"[attempt(execute_all, a, sql) for sql in {script!r}]")
+    rows = await check_committed_rows(system)
+    assert 50 < len(rows) < sum("insert" in each for each in script) - 50
+
+
+async def check_errors(system: System) -> None:
+    """A write before a changed or a locked row counts as committed only if it is stored."""
+    await system.seen("create table lids (id int primary key, n int)", "insert lids values (1, 0)")
+    await system.seen("set innodb_snapshot_isolation = on", "set innodb_lock_wait_timeout = 0")
+    for autocommit, rival, later in product((0, 1), ("commit", "do 2"), ("do 2", INSERT.format(2))):
+        await system.seen(f"set autocommit = {autocommit}")
+        for sql in ("begin", "select * from lids", INSERT.format(1)):
+            await system.send(sql)
+        for sql in ("begin", "update lids set n = n + 1", rival):
+            await system.send(sql, "b")
+        assert re.search("1020|1205", await system.send("update lids set n = n + 1"))
+        await system.send("rollback", "b")
+        await system.send(later)
+        await system.send("commit")
+        await check_committed_rows(system)
+    await system.seen("set autocommit = 1")
+
+
+async def check_committed_rows(system: System) -> list[int]:
     writes = Commits().new_in(system.watch.statements)
     rows = sorted(int(row) for each in writes for row in re.findall(r"values \((\d+)", each.sql))
-    assert 50 < len(rows) < sum("insert" in each for each in script) - 50
     stored = "(a.execute('select id from jars order by id'), [id for id, in a.fetchall()])[1]"
     assert await system.request("web", f"report({stored})") == f"Report '{rows}'"
-    await system.seen("delete from jars")
+    await system.seen("delete from jars", "commit")
+    return rows
 
 
 async def check_pipeline(system: System) -> None:
@@ -229,6 +254,7 @@ def test_postgres(backend: str, faults: set[str]) -> None:
         await check_ledger(
             system,
             "abort",
+            f"create or replace procedure p() begin atomic select 2; {INSERT}; end",
             "end",
             f"do $$ begin {INSERT}; end $$",
             f"{INSERT} /* /* */ ; commit */; select $x$; rollback $x$",
@@ -256,16 +282,28 @@ def test_mariadb(backend: str, faults: set[str]) -> None:
     async def test(system: System) -> None:
         address = await system.serve("mysql", MARIADB, "mariadbd")
         connect = f"load('pymysql').connect(host='{address}', user='u', database='test', %s)"
-        await system.connect(connect % "autocommit=True, ssl_disabled=True")
+        await system.connect(connect % BATCHES)
         await system.send("create table jars (id int primary key)")
         await system.begin_watch("db")
 
         await check_transactions(system)
+        await check_errors(system)
         await check_ledger(
             system,
             "set autocommit = 0",
             "set autocommit = 1",
             "drop table if exists other",
+            "drop table missing",
+            "drop temporary table missing",
+            "create table wrong syntax",
+            "signal sqlstate '40001'",
+            f"{INSERT}; wrong; commit",
+            f"begin; {INSERT}; select * from seq_1_to_300; select * from missing; commit",
+            f"select 2; {INSERT}; rollback",
+            f"{INSERT} returning id; drop table missing",
+            f"{INSERT}, ({{0}}) returning id",
+            f"begin not atomic {INSERT}; end",
+            f"create or replace procedure p() begin select 2; {INSERT}; end",
             f"/*!50000 {INSERT} */",
             f"execute immediate '{INSERT}'",
             *(
@@ -286,6 +324,29 @@ def test_mariadb(backend: str, faults: set[str]) -> None:
         await check_tls(system, connect % "ssl={'verify_mode': False}")
 
     run(backend, faults, test)
+
+
+def test_mariadb_with_rollback_on_timeout() -> None:
+    async def test(system: System) -> None:
+        address = await system.serve("mysql", f"{MARIADB} --innodb-rollback-on-timeout", "mariadbd")
+        await system.connect(
+            f"load('pymysql').connect(host='{address}', user='u', database='test', {BATCHES})"
+        )
+        await system.send("create table jars (id int primary key)")
+        await system.begin_watch("db", undoing_timeouts=["db"])
+        await check_errors(system)
+
+        # Without the server's setting, the status of the next answer shows the rollback.
+        await system.watch.close()
+        await system.begin_watch("db")
+        for sql in ("begin", "select * from lids for update"):
+            await system.send(sql, "b")
+        await system.seen("begin", INSERT.format(1))
+        assert await system.seen("delete from lids", "select 2", "commit") == (
+            "DELETE lids, SELECT, COMMIT"
+        )
+
+    run("local", set(), test)
 
 
 @VARIANTS

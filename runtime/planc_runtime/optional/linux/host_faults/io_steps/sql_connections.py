@@ -42,6 +42,7 @@ class SqlConnection:
     address: str = ""
     is_ignored: bool = False
     obstacle: str = ""
+    timeout_undoes_all: bool = False
     _session: Session | None = None
     _opening: bytes = b""
     _received: int = 0
@@ -89,6 +90,7 @@ class SqlConnection:
             self.is_ignored |= len(data) >= LONGEST_OPENING
         else:
             self.obstacle = self._session.obstacle
+            self._session.timeout_undoes_all = self.timeout_undoes_all
             self._session.receive(data)
 
 
@@ -96,6 +98,7 @@ class SqlConnections:
     def __init__(self) -> None:
         self.ignored: Collection[str] = ()
         """The addresses of planc's own clients."""
+        self.timeout_undoes_all = False
         self._known: dict[str, SqlConnection] = {}
 
     def of(self, name: str, call: Call) -> SqlConnection:
@@ -105,6 +108,7 @@ class SqlConnections:
         if len(self._known) > MAX_SOCKETS:
             del self._known[next(iter(self._known))]
         known.is_ignored |= known.address in self.ignored
+        known.timeout_undoes_all = self.timeout_undoes_all
         return known
 
 

@@ -185,6 +185,7 @@ class StatementInterceptor:
         if "watch" in message:
             self._reports, self._stops = message["reports"], message["stops"]
             self._connections.ignored = message["ignored"]
+            self._connections.timeout_undoes_all = message["timeout_undoes_all"]
             self._spots.clear()
             if message["epoch"] != self._epoch:
                 # Nothing shows that a refused thread has given up.
