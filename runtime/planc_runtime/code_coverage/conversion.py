@@ -7,8 +7,9 @@ container has no such tools, so it leaves the data that needs one to the command
 from __future__ import annotations
 
 import shutil
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 from types import ModuleType
 
@@ -28,13 +29,15 @@ from planc_runtime.results.scenario_coverage import (
 )
 from planc_vocabulary.source_languages import Language, language_of
 
-_READERS = (python, go, v8, jacoco, llvm, gcov)
+_TOOLS = (go, v8, jacoco, llvm, gcov)
+"""The readers that start a program."""
+_READERS = (python, *_TOOLS)
 _READ_BY_TOOLS = (
-    node_folder.GO,
-    node_folder.V8,
-    node_folder.JACOCO,
-    node_folder.LLVM,
-    node_folder.GCOV,
+    f"{node_folder.GO}/covcounters.*",
+    f"{node_folder.V8}/*",
+    f"{node_folder.JACOCO}/*",
+    f"{node_folder.LLVM}/*",
+    f"{node_folder.GCOV}/*",
 )
 _SCRIPTS = {python: Language.PYTHON, v8: Language.JAVASCRIPT}
 """The language of a file without a suffix, by the reader that reports it."""
@@ -52,12 +55,10 @@ def convert(
     record = ScenarioCoverage(root=str(tree.root), service_folders=list(service_folders))
     folder = scenario.absolute() / FOLDER
     nodes = node_folders(folder)
-    for node in nodes:
-        needs_tool = any(node.data_files(f"{each}/*") for each in _READ_BY_TOOLS)
-        if may_defer and needs_tool and node.journal.has_image:
-            record.awaited_nodes.append(node.path.name)
-        else:
-            _add_node(record, node, tree)
+    if may_defer:
+        awaited = (each for each in nodes if each.journal.has_image and _kinds_for_tools(each))
+        record.awaited_nodes = [each.path.name for each in awaited]
+    _add_nodes(record, [e for e in nodes if e.path.name not in record.awaited_nodes], tree)
     commands = read_commands(folder)
     if not nodes and not commands:
         _add_unattributed(record, folder, tree)
@@ -69,20 +70,44 @@ def convert(
 def complete(record: ScenarioCoverage, scenario: Path, tree: SourceTree) -> ScenarioCoverage:
     """Add the data that was deferred, and store the record."""
     if record.awaited_nodes:
-        for node in node_folders(scenario.absolute() / FOLDER):
-            if node.path.name in record.awaited_nodes:
-                _add_node(record, node, tree)
+        nodes = node_folders(scenario.absolute() / FOLDER)
+        _add_nodes(record, [each for each in nodes if each.path.name in record.awaited_nodes], tree)
         record.awaited_nodes = []
         with suppress(OSError):  # The next reader of these results converts the data again.
             record.write(scenario)
     return record
 
 
-def _add_node(record: ScenarioCoverage, node: NodeFolder, tree: SourceTree) -> None:
-    _add(record, node, tree, {each: each.read(node, tree) for each in _READERS})
-    packages = (each.go_package for each in node.journal.programs if each.go_package)
-    record.go_packages = sorted({*record.go_packages, *packages})
-    shutil.rmtree(node.path / IMAGE_FILES, ignore_errors=True)
+def _add_nodes(record: ScenarioCoverage, nodes: Sequence[NodeFolder], tree: SourceTree) -> None:
+    """A tool takes about as long for all replicas as for one, so it reads their data at once."""
+    for first, *others in _replicas(nodes):
+        together = replace(first, replicas=tuple(each.path for each in others))
+        shared, errors = _read(record, tree, {each: each.read(together, tree) for each in _TOOLS})
+        for node in (first, *others):
+            # Damaged data of one node must not cost that of the others.
+            readers = _READERS if errors and others else (python,)
+            paths, own = _read(record, tree, {each: each.read(node, tree) for each in readers})
+            _attribute(record, node, tree, shared | paths, own if others else [*own, *errors])
+            packages = (each.go_package for each in node.journal.programs if each.go_package)
+            record.go_packages = sorted({*record.go_packages, *packages})
+            shutil.rmtree(node.path / IMAGE_FILES, ignore_errors=True)
+
+
+def _replicas(nodes: Iterable[NodeFolder]) -> Iterable[list[NodeFolder]]:
+    """Group the nodes of one service that have the same programs and kinds of data."""
+    groups: dict[object, list[NodeFolder]] = {}
+    for node in nodes:
+        journal = node.journal
+        # The copies of a container's files are valid only for its own data.
+        copies = node.path if (node.path / IMAGE_FILES).exists() else None
+        programs, hints = frozenset(journal.programs), tuple(journal.source_hints)
+        key = (journal.service, programs, hints, _kinds_for_tools(node), copies)
+        groups.setdefault(key, []).append(node)
+    return groups.values()
+
+
+def _kinds_for_tools(node: NodeFolder) -> tuple[str, ...]:
+    return tuple(each for each in _READ_BY_TOOLS if node.data_files(each))
 
 
 def _add_commands(
@@ -112,17 +137,18 @@ def _add_unattributed(record: ScenarioCoverage, folder: Path, tree: SourceTree) 
     """Read data that belongs to no single node, such as that of a simulation."""
     everything = NodeFolder(folder, Journal(""))
     files = everything.data_files(".coverage.*")
-    _add(record, everything, tree, {python: python.read_files(files, everything, tree)})
-    _add(record, everything, tree, {go: go.read(everything, tree)})
+    readings = {python: python.read_files(files, everything, tree), go: go.read(everything, tree)}
+    _attribute(record, everything, tree, *_read(record, tree, readings))
 
 
-def _add(
+def _attribute(
     record: ScenarioCoverage,
     node: NodeFolder,
     tree: SourceTree,
-    readings: Mapping[ModuleType, Iterator[tuple[str, FileCoverage]]],
+    paths: Mapping[str, Language],
+    errors: Sequence[str],
 ) -> None:
-    paths, errors = _read(record, tree, readings)
+    """Record which files a node has data of, and what is missing."""
     record.by_commands.difference_update(paths)
     if node.journal.service:
         record.by_service.setdefault(node.journal.service, set()).update(paths)

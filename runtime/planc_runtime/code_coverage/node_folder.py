@@ -107,6 +107,12 @@ def _program(stored: dict[str, Any]) -> Program:
 class NodeFolder:
     path: Path
     journal: Journal
+    replicas: tuple[Path, ...] = ()
+    """The folders of further nodes with the same programs, whose data is read with this node's."""
+
+    @property
+    def folders(self) -> tuple[Path, ...]:
+        return self.path, *self.replicas
 
     def on_host(self, name: str) -> Path:
         """Return the place on this host of a file that the node names by an absolute path."""
@@ -114,7 +120,8 @@ class NodeFolder:
 
     def data_files(self, pattern: str) -> list[Path]:
         """List the data files that match. A killed process may have left an empty one."""
-        return sorted(each for each in self.path.glob(pattern) if each.stat().st_size)
+        files = (each for folder in self.folders for each in folder.glob(pattern))
+        return sorted(each for each in files if each.stat().st_size)
 
 
 def image_copy(folder: Path, name: str) -> Path:

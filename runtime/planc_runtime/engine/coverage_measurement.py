@@ -7,7 +7,7 @@ measurement spans the whole scenario, and a simulated crash loses no data.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager, nullcontext, suppress
 from functools import lru_cache
 from pathlib import Path
@@ -33,6 +33,7 @@ from planc_runtime.plan.entities import Service
 from planc_runtime.plan.library_loader import is_library
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.sourcemap import project_root
+from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.scenario_coverage import FOLDER, Omission, OmissionKind, ScenarioCoverage
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.source_languages import Language
@@ -54,7 +55,9 @@ class CoverageMeasurement:
         self._record: ScenarioCoverage | None = None
 
     @contextmanager
-    def running(self, summary: ScenarioSummary) -> Iterator[None]:
+    def running(
+        self, summary: ScenarioSummary, show_phase: Callable[[Phase], None]
+    ) -> Iterator[None]:
         """Measure the nodes that run in the block, and then convert their data."""
         in_process = traits_of(summary.backend).simulated
         tree = _tree_of(_root_and_module(self._declaration)[0])
@@ -69,6 +72,7 @@ class CoverageMeasurement:
             measuring_commands(self._folder / FOLDER) if has_commands else nullcontext(),
         ):
             yield
+        show_phase(Phase.CONVERT)
         relative = [os.path.relpath(each, tree.root) for each in folders]
         self._record = convert(
             self._folder, tree, relative, may_defer=RUNNER_NAME_VARIABLE in os.environ

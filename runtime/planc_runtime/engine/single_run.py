@@ -125,7 +125,7 @@ def _run_in(
         if uses_compose(declaration.clusters):
             config = optional_parts.with_stacks(config, notes.docket)
         config = _with_redacted_progress(config)
-        measured = coverage and coverage.running(summary)
+        measured = coverage and coverage.running(summary, config.show_phase)
         with (
             stopwatch.running() if is_real else nullcontext(),
             measured or nullcontext(),

@@ -26,7 +26,7 @@ _CAPACITY = 0.9
 _CROWDED_CAPACITY = 0.6
 """The same share if there are more loads than cores. Their bursts then queue for a CPU long before
 the host is full, and the repetition of a starved run costs more than its overlap has saved."""
-_UNSTEADY = (Phase.BUILD, Phase.START, Phase.STOP, Phase.ENDED)
+_UNSTEADY = (Phase.BUILD, Phase.START, Phase.STOP, Phase.CONVERT, Phase.ENDED)
 _STAGGER, _CORES_PER_READING = 30.0, 2
 """A check that reads every key fills two cores, with its client and the service, and has a bound to
 meet. Scenarios of one plan tend to be equally long, so those with such checks start apart."""
@@ -100,7 +100,7 @@ class LoadDemand:
         readers = sum(each.reads_every_key and each.seconds < _STAGGER for each in running)
         if further.reads_every_key and readers >= max(1, self._cores // _CORES_PER_READING):
             return False
-        loaded = [each.plan for each in running if each.has_load]
+        loaded = [each.plan for each in running if each.has_load and each.phase != Phase.CONVERT]
         is_crowded = len(loaded) >= self._cores
         demands = {
             plan: max(usage.cautious, usage.recent) if is_crowded else usage.recent

@@ -53,6 +53,7 @@ class Phase(StrEnum):
     INCIDENTS = "incidents"
     STACKS = "waiting for other stacks"
     STOP = "stopping"
+    CONVERT = "converting coverage"
     ENDED = "ended"
     """The run is over, but the scenario may have another."""
 

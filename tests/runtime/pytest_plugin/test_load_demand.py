@@ -82,3 +82,10 @@ def test_a_past_burst_of_other_work_does_not_keep_scenarios_in_sequence():
     host.spend(8, 0.2, runs(1))
     assert host.demand.has_room(runs(1), FURTHER)
     assert not host.demand.has_room(runs(2), FURTHER)
+
+
+def test_the_next_scenario_starts_while_coverage_is_converted():
+    host = Host()
+    host.spend(2, 1.0, runs(1))
+    assert not host.demand.has_room(runs(1, Phase.STOP), FURTHER)
+    assert host.demand.has_room(runs(1, Phase.CONVERT), FURTHER)

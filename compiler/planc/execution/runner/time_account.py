@@ -16,6 +16,7 @@ _WITHOUT_STATEMENTS = (
     Phase.TRIALS,
     Phase.INCIDENTS,
     Phase.STOP,
+    Phase.CONVERT,
 )
 
 

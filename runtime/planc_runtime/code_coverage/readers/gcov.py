@@ -52,7 +52,8 @@ def read(node: NodeFolder, tree: SourceTree) -> Iterator[tuple[str, FileCoverage
 
 def _notes_of(counters: Path, node: NodeFolder) -> str:
     """Return the path of the notes. GCOV_PREFIX puts counters below their original paths."""
-    return f"/{counters.relative_to(node.path / GCOV).with_suffix('.gcno').as_posix()}"
+    folder = next(filter(counters.is_relative_to, node.folders))
+    return f"/{counters.relative_to(folder / GCOV).with_suffix('.gcno').as_posix()}"
 
 
 def _run_gcov(names: Sequence[str], folder: Path) -> str:

@@ -39,8 +39,10 @@ def read(node: NodeFolder, tree: SourceTree) -> Iterator[tuple[str, FileCoverage
     go = require_tool("go", _INSTALL)
     with tempfile.TemporaryDirectory(prefix="planc-") as scratch:
         # Go splits the name of the input at commas.
-        Path(scratch, "data").symlink_to(node.path / GO)
-        command = [go, "tool", "covdata", "textfmt", "-i=data", "-o=profile"]
+        inputs = [f"data{number}" for number in range(len(node.folders))]
+        for name, folder in zip(inputs, node.folders, strict=True):
+            Path(scratch, name).symlink_to(folder / GO)
+        command = [go, "tool", "covdata", "textfmt", f"-i={','.join(inputs)}", "-o=profile"]
         run_tool(command, Path(scratch), _SAME_MODE, _OFFLINE)
         profile = Path(scratch, "profile").read_text(encoding="utf-8")
     for name, found in parse_profile(profile).items():

@@ -61,9 +61,9 @@ def _class_path(node: NodeFolder) -> list[str]:
 def _classes(node: NodeFolder, packages: Collection[str]) -> dict[str, bytes]:
     """Return the classes of some packages. JaCoCo rejects two classes of the same name."""
     # The classes that were loaded come first, because the data is valid only for their bytes.
-    loaded = node.path / JACOCO / "classes"
     found = {
         _DUMP_SUFFIX.sub(".class", file.relative_to(loaded).as_posix()): file.read_bytes()
+        for loaded in (folder / JACOCO / "classes" for folder in node.folders)
         for file in sorted(loaded.rglob("*.class"), key=lambda each: each.stat().st_mtime)
     }
     for entry in map(node.on_host, _class_path(node)):

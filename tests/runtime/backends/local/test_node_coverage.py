@@ -92,6 +92,15 @@ def test_closing_the_world_saves_as_well(run: Run, tmp_path: Path, systems: Path
     assert EARLY in _lines(tmp_path, "service.py")
 
 
+def test_closing_the_world_awaits_no_shutdown_of_a_program_without_counters(run: Run) -> None:
+    async def main(stage: Stage) -> Any:
+        node = await stage.shell("n1", "echo up; exec sleep 1000", coverage=True)
+        await line_in(node.placement.log, "up")
+        return node
+
+    assert run(main).exit_status == -signal.SIGKILL
+
+
 def test_a_node_that_others_kill_was_measured_up_to_a_moment_ago(
     run: Run, tmp_path: Path, systems: Path
 ) -> None:

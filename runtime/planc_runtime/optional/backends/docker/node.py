@@ -301,7 +301,9 @@ class DockerNode:
 
     async def shut_down(self) -> None:
         """End the node after its scenario. Many programs save their coverage only at an exit."""
-        await (self.stop() if self.coverage.is_measured and not self.pauses else self.kill())
+        running = None if self.pauses else self.incarnation
+        needs_exit = running is not None and await self.coverage.has_counters(running.pid)
+        await (self.stop() if needs_exit else self.kill())
 
     async def signal(self, name: str) -> Evidence:
         """Send a signal to the init process, which forwards it to the node's program."""

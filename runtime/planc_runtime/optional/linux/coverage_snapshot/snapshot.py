@@ -23,7 +23,7 @@ from planc_runtime.optional.linux.coverage_snapshot.elf_file import open_elf
 from planc_runtime.optional.linux.coverage_snapshot.hooks import FREEZE, Hook
 from planc_runtime.optional.linux.coverage_snapshot.process_status import ProcessStatus
 from planc_runtime.optional.linux.process import process_tree_signals, procfs
-from planc_vocabulary.source_languages import Language
+from planc_vocabulary.source_languages import COMPILED, Language
 
 TIMEOUT = 2.0
 """The maximum number of seconds to wait for a process that saves its data."""
@@ -65,6 +65,16 @@ def save_processes(root: int, folder: Path, number: int, is_paused: bool) -> lis
     return found
 
 
+def has_counters(root: int) -> bool:
+    """Return whether any descendant of `root` may count its lines."""
+    for process in filter(None, (ProcessStatus.read(e.pid) for e in procfs.descendants(root))):
+        with suppress(OSError):
+            program, _ = _inspect(process)
+            if program.is_instrumented or program.language not in (None, *COMPILED):
+                return True
+    return False
+
+
 def _stop(pids: Sequence[int], hooks: Path, is_paused: bool) -> None:
     for pid in pids:
         process_tree_signals.send(pid, signal.SIGSTOP)
@@ -89,22 +99,30 @@ def _ask(hooks: Sequence[Hook], is_crash: bool) -> set[int]:
 
 def _save(process: ProcessStatus, folder: Path, number: int | None) -> Saved:
     """Inspect a process and save its native counters. Raises OSError if it has exited."""
+    program, functions = _inspect(process)
+    if program.language is not Language.GO or not program.is_instrumented:
+        return Saved(program, number is not None and _call(process, functions, number))
+    link, copy = f"/proc/{process.pid}/exe", None
+    with suppress(OSError), open_elf(link) as file:
+        if file is not None:
+            address = process.mapped_files().get(os.readlink(link), file.first_address)
+            shift = address - file.first_address
+            copy = go_counters.save(process.pid, process.inner_pid, file, shift, folder / GO)
+    return Saved(program, copy is not None, copy)
+
+
+def _inspect(process: ProcessStatus) -> tuple[Program, list[int]]:
+    """Return a process's program, and the functions that save its counters. Raises OSError."""
     link = f"/proc/{process.pid}/exe"
     mapped, path = process.mapped_files(), os.readlink(link)
     with open_elf(link) as file:
         program = program_inspection.inspect(path.removesuffix(" (deleted)"), file)
-        if file is not None and program.language is Language.GO and program.is_instrumented:
-            copy = None
-            with suppress(OSError):
-                shift = mapped.get(path, file.first_address) - file.first_address
-                copy = go_counters.save(process.pid, process.inner_pid, file, shift, folder / GO)
-            return Saved(program, copy is not None, copy)
     if program.language is Language.JAVA:
         argv, environment = process.strings("cmdline"), process.strings("environ")
         cwd = os.readlink(f"/proc/{process.pid}/cwd")
         program = replace(program, class_path=program_inspection.class_path(argv, environment, cwd))
     if program.language not in (Language.C, Language.RUST):
-        return Saved(program)
+        return program, []
     functions: list[int] = []
     for name, address in mapped.items():
         with open_elf(link if name == path else f"/proc/{process.pid}/root{name}") as file:
@@ -112,7 +130,7 @@ def _save(process: ProcessStatus, folder: Path, number: int | None) -> Saved:
                 program = program_inspection.with_object(program, name, file)
                 found = program_inspection.save_functions(file)
                 functions += (each + address - file.first_address for each in found)
-    return Saved(program, number is not None and _call(process, functions, number))
+    return program, functions
 
 
 def _call(process: ProcessStatus, functions: Sequence[int], number: int) -> bool:
