@@ -9,10 +9,10 @@ import mmap
 import os
 import re
 import sys
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
-from itertools import compress, count
+from itertools import accumulate, compress, count
 
 from planc_runtime.results.escapes import decodings
 
@@ -81,6 +81,8 @@ class SecretSearch:
         self._short: set[bytes] = set()
         self._by_head: dict[int, _Forms] = {}
         """The other forms, by their first eight bytes as a number."""
+        self._is_in_head = bytearray(256)
+        """For each value of a byte, 1 if a head has it."""
         self._shortest, self._overlap = sys.maxsize, 0
 
     def add(self, values: Iterable[str]) -> None:
@@ -90,6 +92,8 @@ class SecretSearch:
             if len(form) < _HEAD:
                 self._short.add(form)
             else:
+                for byte in form[:_HEAD]:
+                    self._is_in_head[byte] = 1
                 head = int.from_bytes(form[:_HEAD], sys.byteorder)
                 forms = self._by_head.get(head) or _Forms()
                 forms.add(form)
@@ -130,19 +134,33 @@ class SecretSearch:
                 if not _WORD.search(text[max(start - 1, 0) : start] + text[end : end + 1]):
                     yield start, end
         for start in self._offsets_of_heads(text):
-            forms = self._by_head[int.from_bytes(text[start : start + _HEAD], sys.byteorder)]
-            if length := forms.matched_length(text, start):
+            forms = self._by_head.get(int.from_bytes(text[start : start + _HEAD], sys.byteorder))
+            if forms and (length := forms.matched_length(text, start)):
                 yield start, start + length
 
     def _offsets_of_heads(self, text: bytes) -> Iterator[int]:
+        """Yield the offsets of all heads, and rarely another."""
         if len(self._by_head) <= _FEW_HEADS:
             for head in tuple(self._by_head):
                 yield from _offsets(head.to_bytes(_HEAD, sys.byteorder), text)
             return
-        for shift in range(min(_HEAD, len(text) - _HEAD + 1)):
-            end = len(text) - (len(text) - shift) % _HEAD
-            numbers = memoryview(text)[shift:end].cast("Q")
-            yield from compress(count(shift, _HEAD), map(self._by_head.__contains__, numbers))
+        # In the files of a database, only one byte in thirty is in such a run.
+        runs = list(_runs(text.translate(self._is_in_head)))
+        joined = b"".join([text[start:end] for start, end in runs])
+        starts = [0, *accumulate(end - start for start, end in runs)]
+        for shift in range(min(_HEAD, len(joined) - _HEAD + 1)):
+            end = len(joined) - (len(joined) - shift) % _HEAD
+            numbers = memoryview(joined)[shift:end].cast("Q")
+            for offset in compress(count(shift, _HEAD), map(self._by_head.__contains__, numbers)):
+                run = bisect_right(starts, offset) - 1
+                yield runs[run][0] + offset - starts[run]
+
+
+def _runs(flags: bytes) -> Iterator[tuple[int, int]]:
+    """Yield the start and the end of each run of ones that is long enough for a head."""
+    flags, shortest, end = flags + b"\0", b"\1" * _HEAD, 0
+    while (start := flags.find(shortest, end)) >= 0:
+        yield start, (end := flags.find(0, start))
 
 
 def _offsets(part: bytes, text: bytes) -> Iterator[int]:

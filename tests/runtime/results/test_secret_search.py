@@ -26,6 +26,18 @@ def test_a_secret_is_found_at_any_offset_and_when_it_was_cut(count, prefix):
     assert redactor.data(f"{last[:-1]}z") == f"{last[:-1]}z"
 
 
+def test_many_secrets_are_found_between_binary_data():
+    values = tokens(300)
+    first, last = values[0].encode(), values[-1].encode()
+    # Two halves of a head that other bytes keep apart are no secret.
+    apart = b"00000000" + first[:4] + b"\0\xff" + first[4:]
+    parts = [b"", b"\0" * 99, b"\xfe12345678\0", apart + b"\0", b"\x01abc", b""]
+
+    for secret in (first, last):
+        masked = Redactor(values).masked(secret.join(parts))
+        assert masked == (b"*" * len(secret)).join(parts)
+
+
 def test_the_searches_of_a_text_do_not_grow_with_the_secrets(monkeypatch):
     searches, search = [], secret_search._offsets
     monkeypatch.setattr(secret_search, "_offsets", lambda *a: searches.append(a) or search(*a))
