@@ -11,9 +11,16 @@ from contextlib import suppress
 from pathlib import Path
 
 from planc_host import optional_parts
+from planc_host.system_calls.paths import bytes_or_empty
 from planc_runtime.code_coverage.command_journal import CommandEntry
-from planc_runtime.code_coverage.node_folder import NodeFolder, Program
-from planc_runtime.code_coverage.omissions import SYSTEM_FOLDERS, is_own, why_not
+from planc_runtime.code_coverage.node_folder import GO, STARTS, NodeFolder, Program
+from planc_runtime.code_coverage.omissions import (
+    SYSTEM_FOLDERS,
+    is_own,
+    loss_of_process,
+    of_unsaved,
+    why_not,
+)
 from planc_runtime.code_coverage.source_tree import SourceTree
 from planc_runtime.interfaces.node_commands import Unmeasured
 from planc_runtime.results.scenario_coverage import Omission, OmissionKind
@@ -70,6 +77,19 @@ def of_command(
     if (script := _script_of(command, programs, tree)) and script not in measured:
         remedy = _NO_DATA[language_of(script) or Language.PYTHON]
         yield omission(f"`{command.name}` left no data of {script}; {remedy}")
+
+
+def losses(command: CommandEntry, data: NodeFolder, tree: SourceTree) -> Iterator[Omission]:
+    """Yield the losses of all commands of one program."""
+    # Each run of a Go program writes one file, unless it ends by a panic, a signal or `exec`.
+    is_go = any(
+        each.path == command.program and each.language is Language.GO and each.is_instrumented
+        for each in data.journal.programs
+    )
+    starts = len(bytes_or_empty(data.path / STARTS))
+    if has_lost := is_go and len(data.data_files(f"{GO}/covcounters.*")) < starts:
+        yield loss_of_process(data, Language.GO)
+    yield from of_unsaved(data, tree, explained=[Language.GO] if has_lost else [])
 
 
 def _may_run_project(program: Program, data: NodeFolder, tree: SourceTree) -> bool:

@@ -128,6 +128,7 @@ def _add_commands(
     for command in commands:
         if not errors or command.unmeasured is not None:
             record.omissions += command_omissions.of_command(command, data, tree, paths, languages)
+    record.omissions += command_omissions.losses(commands[0], data, tree)
     # With several programs, it is unknown which of them contains a file.
     if len(journal.programs) == 1:
         record.omissions += omissions.outdated(data, tree, paths)

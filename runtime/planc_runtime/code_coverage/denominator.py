@@ -4,6 +4,7 @@ For each language that a node ran, that is the source tree without tests, build 
 and the plans' own clients and checks. For Python, the project's settings of coverage.py apply.
 In another language, it is the source files that commands loaded, because one script must not bring
 in all files of its language. If no node ran the project's code, the commands take their place.
+Likewise, a test double among the plans does not bring in its language if the system has another.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ from pathlib import Path
 from planc_formats.git_blob_hashes import blob_hash
 from planc_runtime.code_coverage.go_imports import uninstrumented_files
 from planc_runtime.code_coverage.line_estimate import estimate_lines
+from planc_runtime.code_coverage.own_tests import find_tests
 from planc_runtime.code_coverage.plan_helpers import find_helpers
 from planc_runtime.code_coverage.readers import go, python
 from planc_runtime.code_coverage.readers.tools import Unreadable
@@ -159,6 +161,7 @@ class _Selection:
         self._plan_folders = {_plan_folder(plan) for plan in plans} - {""}
         self._service_folders = {each for record in records for each in record.service_folders}
         self._service_folders -= {"."}
+        self._run_by_nodes = {path for e in records for path in e.files.keys() - e.by_commands}
         self._run_by_processes = {
             path
             for record in records
@@ -178,7 +181,10 @@ class _Selection:
             for path in self._tree.files_in(language)
             if not path.startswith("../") or _top_folder(path) in neighbours
         }
-        paths = loaded | {path for path in listed if self._is_source(path)}
+        if self._only_stands_in(loaded):
+            listed = by_commands | set(filter(self._is_among_plans, listed))
+        tests = find_tests(self._tree, language, listed, loaded)
+        paths = loaded | {path for path in listed - tests if self._is_source(path)}
         if language is not Language.PYTHON:
             return paths
         settings, root = python.settings_of(self._tree), self._tree.root
@@ -186,11 +192,17 @@ class _Selection:
         for path in loaded | listed:
             chosen = settings.of(path).selects(Path(os.path.normpath(root / path)))
             # `source = ["."]` does not make the team's tests part of the system.
-            is_named = chosen and not self._is_test(path) and not self._is_among_plans(path)
+            is_test = path in tests or self._is_test(path)
+            is_named = chosen and not is_test and not self._is_among_plans(path)
             if is_named or (chosen is not False and path in paths):
                 selected.add(path)
         generated = {e for e in selected if generated_from(root / e) is not None}
         return selected - generated - (self._helpers() - self._run_by_processes)
+
+    def _only_stands_in(self, loaded: set[str]) -> bool:
+        """Return whether the files that nodes loaded in a language are all test doubles."""
+        has_system = not all(map(self._is_among_plans, self._run_by_nodes))
+        return has_system and bool(loaded) and all(map(self._is_among_plans, loaded))
 
     def _is_source(self, path: str) -> bool:
         if self._is_among_plans(path):

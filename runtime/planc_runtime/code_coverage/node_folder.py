@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import json
 import posixpath
+from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
@@ -21,6 +22,10 @@ GO, V8, JACOCO, LLVM, GCOV = "go", "v8", "jacoco", "llvm", "gcov"
 """The subfolders for each kind of data. Python's data files are named `.coverage.*`."""
 SAVERS = "savers"
 """The subfolder in which processes announce that they save their data on request."""
+UNSAVED = "unsaved"
+"""The subfolder with a file `LANGUAGE.*` for each process that has ended without a save."""
+STARTS = "starts"
+"""The file in the folder of a program's commands that grows by a byte with each of them."""
 IMAGE_FILES = "image"
 """The subfolder for copies of the files of a container that are needed to read the data."""
 _JOURNAL = "journal.json"
@@ -122,6 +127,15 @@ class NodeFolder:
         """List the data files that match. A killed process may have left an empty one."""
         files = (each for folder in self.folders for each in folder.glob(pattern))
         return sorted(each for each in files if each.stat().st_size)
+
+
+def mark_unsaved(folder: Path, language: Language) -> None:
+    with suppress(OSError):
+        (folder / UNSAVED / f"{language}.process").touch()
+
+
+def unsaved_languages(folder: Path) -> list[Language]:
+    return [each for each in Language if any(folder.glob(f"{UNSAVED}/{each}.*"))]
 
 
 def image_copy(folder: Path, name: str) -> Path:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import posixpath
 import signal
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -73,10 +73,32 @@ def of_node(
         kind = OmissionKind.NOT_MEASURED if is_whole else OmissionKind.LOST
         if is_whole or not measured or loss.program not in missing:
             yield omission(kind, _what_was_lost(loss), loss.program)
+    yield from of_unsaved(node, tree, explained={each.language for each in lost})
     yield from outdated(node, tree, measured)
     for program in journal.interrupted:
         if program.profiled_objects and program.language in languages:
             yield omission(OmissionKind.APPROXIMATE, _INTERRUPTED)
+
+
+def of_unsaved(
+    node: NodeFolder, tree: SourceTree, explained: Container[Language | None] = ()
+) -> Iterator[Omission]:
+    """Yield the losses that only a marker tells of, such as that of a worker."""
+    for language in node_folder.unsaved_languages(node.path):
+        if language in tree.languages and language not in explained:
+            yield loss_of_process(node, language)
+
+
+def loss_of_process(node: NodeFolder, language: Language) -> Omission:
+    text = (
+        f"a {language} process ended abruptly, without saving the lines that ran "
+        f"{_unsaved_part(language)}"
+    )
+    return Omission(kind=OmissionKind.LOST, node=node.journal.node, text=text)
+
+
+def _unsaved_part(language: Language | None) -> str:
+    return "in its last second" if language is Language.PYTHON else "since it started"
 
 
 def is_own(program: Program, node: NodeFolder, tree: SourceTree) -> bool:
@@ -141,8 +163,7 @@ def _what_was_lost(loss: Loss) -> str:
     how = f"exited with status {loss.status}"
     with suppress(ValueError):
         how = f"was ended by {signal.Signals(-loss.status).name}"
-    part = "in its last second" if program.language is Language.PYTHON else "since it started"
-    part = "after its stop signal" if loss.is_shutdown else part
+    part = "after its stop signal" if loss.is_shutdown else _unsaved_part(program.language)
     text = f"`{posixpath.basename(program.path)}` {how} without saving the lines that ran {part}"
     if not loss.was_requested or loss.is_shutdown:
         return text

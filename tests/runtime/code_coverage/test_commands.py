@@ -86,9 +86,10 @@ def test_python_in_each_kind_of_command(tmp_path):
 def test_go_and_node_in_steps(tmp_path):
     require_tools("go")
     require_tools("typescript")
-    main = "package main\n\nfunc main() {\n\tprintln(1)\n}\n"
+    main = "package main\nimport `os`\nfunc main() {\n\tprintln(1 / (2 - len(os.Args)))\n}\n"
     steps = """scenario "commands" {
   exec "bin/counted" on worker
+  expect exec "bin/counted panic" on worker has errors contains "panic"
   exec "sh -c 'bin/plain'" on worker
   exec "node cli/main.js" on worker
 }"""
@@ -105,6 +106,7 @@ def test_go_and_node_in_steps(tmp_path):
         ran = {path: hit for (path, _), hit in reported(tmp_path, report).items()}
         assert ran == dict.fromkeys(["shop/worker.py", "cmd/counted/main.go", "cli/main.js"], True)
     assert "not measured: exec: `plain` has no coverage counters" in output
+    assert "partly lost: exec: a Go process ended abruptly" in output
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="commands are measured on Linux")

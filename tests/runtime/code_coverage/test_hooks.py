@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import shutil
 import signal
@@ -29,13 +28,6 @@ file.write_text(f"Python 0 {os.getpid()} + {helper.native_id}")
 print(flush=True)
 helper.join()
 input()
-"""
-SAVES_INSIDE_THE_TRACER = """
-import coverage, signal
-with (lock := coverage.Coverage.current()._collector.data_lock):
-    assert lock.acquire(blocking=False), "a save takes it with coverage.py 7.10, but not with 7.18"
-    lock.release()
-    signal.raise_signal(signal.SIGRTMIN + 13)
 """
 
 
@@ -68,18 +60,3 @@ def test_the_helpers_of_node_exclude_the_threads_that_work_for_the_service(tmp_p
         others = {*map(int, os.listdir(f"/proc/{hook.pid}/task"))} - {*hook.helpers, *hook.threads}
         assert hook.helpers
         assert len(others) == 7
-
-
-@pytest.mark.deterministic
-def test_a_save_that_interrupts_the_tracer_does_not_deadlock(tmp_path):
-    settings = {"data": str(tmp_path / "data"), "context": "", "omit": [f"{STARTUP}/*"]}
-    (file := tmp_path / "python.json").write_text(
-        json.dumps(settings | {"packages": [], "concurrency": []})
-    )
-    env = {"PYTHONPATH": STARTUP, "PLANC_COVERAGE": file, "PLANC_COVERAGE_SAVERS": tmp_path}
-    # A save takes the lock only if a measured file has run.
-    (script := tmp_path / "service.py").write_text(SAVES_INSIDE_THE_TRACER)
-
-    subprocess.run([sys.executable, script], env=env, check=True, timeout=60)
-
-    assert list(tmp_path.glob("data.*"))

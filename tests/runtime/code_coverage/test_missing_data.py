@@ -150,7 +150,8 @@ scenario "both" {{
     assert status == 0, output
 
 
-def test_a_panic_is_reported_as_lost_data(tmp_path):
+@pytest.mark.parametrize("is_wrapped", [False, True])
+def test_a_panic_is_reported_as_lost_data(is_wrapped, tmp_path):
     root = build("go", tmp_path)
     scenario = """scenario "panic" {
   mortal
@@ -159,13 +160,19 @@ def test_a_panic_is_reported_as_lost_data(tmp_path):
   start n1
   wait until ready(n1) within 1min
 }"""
-    write(root, {"plans/shop.plan": PLAN % (command_of("go", root), scenario), "planc.yaml": GATED})
+    command = command_of("go", root)
+    if is_wrapped:
+        command = f"command \"sh -c '{root}/bin/server {{node.ip}}; exit 1'\""
+    gates = GATED.replace("10%", "100%")
+    write(root, {"plans/shop.plan": PLAN % (command, scenario), "planc.yaml": gates})
 
     status, output = planc(root, "run")
 
-    assert status == 0, output
-    lost = "partly lost: n1: `server` exited with status 2 without saving the lines that ran since"
-    assert lost in output
+    how = "a Go process ended abruptly," if is_wrapped else "`server` exited with status 2"
+    assert f"partly lost: n1: {how} without saving the lines that ran since" in output
+    # The lost lines might have reached the share.
+    assert status == 3, output
+    assert "but some data was lost" in output
 
 
 @pytest.mark.parametrize("name", ["gcc", "typescript"])
@@ -306,7 +313,7 @@ def test_workers_of_dask_are_merged(tmp_path):
 
 def test_a_scenario_that_lost_data_is_not_selected_by_its_lines(tmp_path):
     root = build("python", tmp_path)
-    suicide = 'os.kill(os.getpid(), 9) if word == "die" else None\n    if word == "plain"'
+    suicide = 'ctypes.CDLL(None)._exit(1) if word == "die" else None\n    if word == "plain"'
     source = (root / "shop/server.py").read_text().replace('if word == "plain"', suicide)
     dies = """
 scenario "dies" {
@@ -317,7 +324,7 @@ scenario "dies" {
   wait until ready(n1) within 1min
 }"""
     plan = PLAN % (command_of("python", root), CALM + dies)
-    write(root, {"shop/server.py": f"import os\n{source}", "plans/shop.plan": plan})
+    write(root, {"shop/server.py": f"import ctypes\n{source}", "plans/shop.plan": plan})
     shell("git init -q", root)
 
     status, output = planc(root, "run", "--on", "local", "--coverage")

@@ -1,7 +1,8 @@
 """The quality gate `code-coverage`, for the whole source tree or for each of its components.
 
-Missing data can only lower the figure of a language that was measured, so such a gate can still
-pass. The source of a language that no node measured is not in the figure, so that gate cannot.
+Missing data can only lower the figure of a language that was measured, so such a gate can pass, but
+not fail. The source of a language that no node measured is not in the figure, so that gate cannot
+pass.
 """
 
 from __future__ import annotations
@@ -13,6 +14,7 @@ from planc.execution.gates.threshold_checks import at_least, gate
 from planc_runtime.results.coverage_totals import REST, Coverage
 from planc_runtime.results.percentages import percent
 from planc_runtime.results.quality_gate_results import Gate, GateVerdict
+from planc_runtime.results.scenario_coverage import OmissionKind
 
 _NAME = "code coverage"
 _WORST = 5
@@ -51,6 +53,11 @@ def _evaluate(name: str, coverage: Coverage, share: float) -> Gate:
     uncounted = set(coverage.unmeasured) - coverage.uninstrumented.keys()
     if not lines.total or uncounted or (verdict is GateVerdict.FAILED and may_be_higher):
         measured += ", but a node was not measured" if lines.total else ""
+        return gate(name, GateVerdict.INCONCLUSIVE, measured, required, coverage.notes)
+    if verdict is GateVerdict.FAILED and any(
+        e.kind is OmissionKind.LOST for e in coverage.omissions
+    ):
+        measured += ", but some data was lost"
         return gate(name, GateVerdict.INCONCLUSIVE, measured, required, coverage.notes)
     if unknown := sum(coverage.uninstrumented.values()):
         # The verdict stands if it is the same whether none or all of those lines ran.

@@ -17,6 +17,7 @@ from typing import ClassVar
 
 from planc_runtime.backend_support.launch import node_coverage
 from planc_runtime.code_coverage.command_journal import CommandEntry
+from planc_runtime.code_coverage.node_folder import STARTS
 from planc_runtime.interfaces.node_commands import Unmeasured
 
 _WORD = re.compile(r"""[^\s'";&|()<>=\x00\ud800-\udfff]+""")
@@ -55,7 +56,10 @@ def measure(argv: Sequence[str], folder: Path, env: Mapping[str, str]) -> dict[s
         return {}
     entry = _entry(argv, folder, env, None)
     journal.add(entry)
-    return node_coverage.prepare_command(entry.data_folder(journal.coverage), env)
+    added = node_coverage.prepare_command(data := entry.data_folder(journal.coverage), env)
+    with suppress(OSError), (data / STARTS).open("ab") as starts:
+        starts.write(b".")
+    return added
 
 
 def skip(kind: Unmeasured, argv: Sequence[str], folder: Path, env: Mapping[str, str]) -> None:

@@ -19,11 +19,12 @@ from planc_host.atomic_files import write_atomically
 from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_runtime.code_coverage import node_folder
 from planc_runtime.code_coverage.measurement_settings import MeasurementSettings
-from planc_runtime.code_coverage.node_folder import GO, NODES, SAVERS, Journal
+from planc_runtime.code_coverage.node_folder import GO, NODES, SAVERS, UNSAVED, Journal
 from planc_runtime.code_coverage.source_tree import own_folders
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.node import Launch
 from planc_runtime.results.scenario_coverage import FOLDER
+from planc_vocabulary.source_languages import Language
 
 STARTUP = Path(__file__).with_name("coverage_startup")
 """The folder of the hooks. At the front of PYTHONPATH, it makes every Python measure itself."""
@@ -124,7 +125,7 @@ def prepare(
     """
     settings = MeasurementSettings.of(folder.parents[1])
     try:
-        for part in (*_DATA_VARIABLES, node_folder.JACOCO, SAVERS, PACKAGES, ""):
+        for part in (*_DATA_VARIABLES, node_folder.JACOCO, SAVERS, UNSAVED, PACKAGES, ""):
             (folder / part).mkdir(parents=True, exist_ok=True)
             # The node may run as any user.
             (folder / part).chmod(0o777)
@@ -190,7 +191,7 @@ def tidy(directory: Path) -> None:
     """Remove what nodes were writing when they died, and gather Go's data in `coverage/go`.
 
     A Go program that never wrote its counters leaves only its metadata, which Go's tools would
-    report as 0.0 % coverage.
+    report as 0.0 % coverage. It is marked as a loss instead.
     """
     folder = directory / FOLDER
     for partial in (*folder.glob(".partial.*"), *folder.glob(f"{NODES}/*/.partial.*")):
@@ -203,6 +204,7 @@ def tidy(directory: Path) -> None:
         for metadata in (node / GO).glob("covmeta.*"):
             if not any((node / GO).glob(f"covcounters.{metadata.suffix[1:]}.*")):
                 metadata.unlink(missing_ok=True)
+                node_folder.mark_unsaved(node, Language.GO)
         (folder / GO).mkdir(exist_ok=True)
         for file in (node / GO).glob("cov*"):
             with suppress(OSError):

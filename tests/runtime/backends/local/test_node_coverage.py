@@ -217,6 +217,28 @@ def test_a_go_program_without_counters_is_not_reported_as_uncovered(tmp_path: Pa
     assert gathered == {"covmeta.aa", "covcounters.aa.7.1"}
 
 
+@pytest.mark.parametrize(
+    "waits",
+    [
+        "print('up')\nwhile True: pass",
+        "signal.pthread_sigmask(signal.SIG_BLOCK, [47]); print('up'); signal.pause()",
+    ],
+)
+def test_a_crash_saves_a_busy_program_and_one_that_blocks_signals(
+    run: Run, tmp_path: Path, systems: Path, waits: str
+) -> None:
+    (systems / "script.py").write_text(f"import signal\n{waits}\n")
+
+    async def main(stage: Stage) -> None:
+        argv = (sys.executable, "-u", str(systems / "script.py"))
+        node = await stage.program("n1", *argv, coverage=True, env=SELDOM)
+        await line_in(node.placement.log, "up")
+        await node.kill()
+
+    run(main)
+    assert 1 in _lines(tmp_path, "script.py")
+
+
 def test_a_program_can_save_its_own_data_before_a_kill(run: Run, tmp_path: Path) -> None:
     """This is the protocol of PLANC_SAVER. `-I` keeps planc's own hook out of the process."""
     source = f"""import os, signal, socket, time
@@ -253,12 +275,12 @@ def flush():
     saving.wait()
     open({str(tmp_path / "flushed")!r}, "w").close()
     flushed.set()
-def slow_update(self, other, update=coverage.CoverageData.update):
+def slow_update(self, other, update=coverage.CoverageData.add_arcs):
     saving.set()
     end = time.monotonic() + 0.3
     while not flushed.is_set() and time.monotonic() < end: pass
     update(self, other)
-coverage.CoverageData.update = slow_update
+coverage.CoverageData.add_arcs = slow_update
 threading.Thread(target=flush).start()
 while not saving._cond._waiters: pass
 print("up", flush=True)

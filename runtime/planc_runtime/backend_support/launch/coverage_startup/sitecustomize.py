@@ -5,7 +5,9 @@ therefore also runs it. It must work in any interpreter that a node uses, so it 
 planc.
 
 The data is kept in memory and published by an atomic rename. A process that dies at any moment
-leaves the data of the previous second and never a partial file.
+leaves the data of the previous second, never a partial file, and a marker of its loss.
+
+A running program must not notice the saves, so a thread makes them and no signal is sent to it.
 linux/coverage_snapshot/hooks.py describes how planc asks for a save.
 """
 
@@ -14,6 +16,7 @@ from __future__ import annotations
 import _thread
 import atexit
 import contextlib
+import copy
 import importlib.machinery
 import importlib.util
 import json
@@ -24,11 +27,15 @@ import sys
 import time
 import types
 import uuid
+import warnings
+from collections.abc import Callable
 from pathlib import Path
-from typing import Any, NoReturn
+from typing import Any
 
-_SAVE_SIGNAL = signal.SIGRTMIN + 13
-"""A real-time signal that few programs use."""
+_CRASH_SIGNAL = signal.SIGRTMIN + 13
+"""A real-time signal that few programs use. Only a process that is stopped for good gets it."""
+
+_ENDING_SIGNALS = (signal.SIGTERM, signal.SIGKILL, signal.SIGHUP, signal.SIGQUIT, signal.SIGABRT)
 
 _PERIOD = float(os.environ.get("PLANC_COVERAGE_EVERY", "1"))
 """Seconds between periodic saves, for processes that are killed by another process."""
@@ -36,104 +43,220 @@ _PERIOD = float(os.environ.get("PLANC_COVERAGE_EVERY", "1"))
 _SHARE = 0.02
 """The maximum fraction of a node's time that periodic saves may take."""
 
+_POLL, _END = 0.02, 1.0
+"""The seconds between two looks for a request, and those in which an announced end comes."""
+
 # gevent replaces these functions with ones that switch between the service's coroutines.
-_start_thread, _thread_id, _sleep = _thread.start_new_thread, _thread.get_ident, time.sleep
-_reentrant_lock = _thread.RLock
+_start_thread, _sleep = _thread.start_new_thread, time.sleep
+_lock, _reentrant_lock = _thread.allocate_lock, _thread.RLock
+_kill = os.kill
+
+
+class _Preceded:
+    """A built-in function with a step before it. Like the original, it is never a method."""
+
+    def __init__(self, function: Any, step: Callable[..., None]) -> None:
+        self.__wrapped__, self._step, self.__doc__ = function, step, function.__doc__
+
+    def __call__(self, *args: Any, **kwargs: Any) -> Any:
+        # The function itself reports wrong arguments.
+        with contextlib.suppress(OSError, TypeError, ValueError):
+            self._step(*args)
+        return self.__wrapped__(*args, **kwargs)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.__wrapped__, name)
+
+    def __eq__(self, other: object) -> bool:
+        return other is self or other is self.__wrapped__
+
+    def __hash__(self) -> int:
+        return hash(self.__wrapped__)
+
+    def __reduce__(self) -> str:
+        return str(self.__wrapped__.__name__)
 
 
 class _Measurement:
     def __init__(self, coverage: Any, settings: dict[str, Any]) -> None:
         self._new_data = coverage.CoverageData
-        self._measured = _start_tracer(coverage, settings)
-        self._target = Path(f"{settings['data']}.{uuid.uuid4().hex}")
+        self._collector = _start_tracer(coverage, settings)._collector
+        self._settings = settings
         self._savers = Path(os.environ["PLANC_COVERAGE_SAVERS"])
-        self._exit = os._exit
-        self._saving = False
-        self._save_requested = False
         self._took = 0.0
+        self._has_warned = False
 
     def start(self) -> None:
-        atexit.register(self.save)
-        # Workers of `multiprocessing` and of many servers leave without running `atexit`.
-        os._exit = self._save_and_exit
-        os.register_at_fork(after_in_child=self._begin_process)
-        signal.signal(_SAVE_SIGNAL, self._on_save)
-        if signal.getsignal(signal.SIGTERM) is signal.SIG_DFL:
-            signal.signal(signal.SIGTERM, self._on_terminate)
+        atexit.register(self._exit)
+        # These end a process without `atexit`. The other `exec` functions call the two here.
+        self._precede(os, ("_exit", "abort", "execv", "execve"), lambda *_: self._save_for_end())
+        self._precede(os, ("kill",), self._before_signal)
+        self._precede(os, ("killpg",), lambda group, number: self._before_signal(-group, number))
+        self._precede(signal, ("raise_signal",), lambda e: self._before_signal(os.getpid(), e))
+        # A child must not inherit the locks of SQLite from a save in progress.
+        os.register_at_fork(
+            before=lambda: self._saving.acquire(),
+            after_in_parent=lambda: self._saving.release(),
+            after_in_child=self._begin_process,
+        )
+        if sys.version_info >= (3, 12):
+            warnings.filterwarnings("ignore", "This process .* is multi-threaded")
+        signal.signal(_CRASH_SIGNAL, self._on_crash)
         self._begin_process()
 
+    @staticmethod
+    def _precede(module: Any, names: tuple[str, ...], step: Callable[..., None]) -> None:
+        for name in filter(vars(module).get, names):
+            preceded = _Preceded(getattr(module, name), step)
+            preceded.__module__ = module.__name__  # pickle finds it there.
+            setattr(module, name, preceded)
+
     def _begin_process(self) -> None:
-        self._saving = False
-        # A save is a signal handler, and can interrupt the tracer while that holds this lock. With
-        # coverage.py's own lock, which is not reentrant, the process would then hang for good.
-        with contextlib.suppress(AttributeError):
-            self._measured._collector.data_lock = _reentrant_lock()
-        self._announce()
-        _start_thread(self._request_periodic_saves, (_thread_id(),))
-
-    def _save_and_exit(self, status: int) -> NoReturn:
-        self.save()
-        self._exit(status)
-
-    def save(self) -> None:
-        """Publish all data so far. A signal can request another save while one is in progress."""
-        self._save_requested = True
-        if self._saving:
-            return
-        self._saving = True
+        name = f"{uuid.uuid4().hex}.{os.getpid()}"
+        self._target = Path(f"{self._settings['data']}.{name}")
+        self._marker = self._savers.with_name("unsaved") / f"Python.{name}"
+        self._announcement = self._savers / str(os.getpid())
+        self._saving = _reentrant_lock()
+        self._saved_size, self._is_marked, self._unmarked_until = 0, False, 0.0
+        self._has_exited = False
+        (started := _lock()).acquire()
+        # The thread inherits this mask, so that it takes none of the program's signals.
+        mask = signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
         try:
-            while self._save_requested:
-                self._save_requested = False
-                self._publish()
-        except Exception as error:
-            # A full disk must not crash the node, which does not know that it is measured.
-            print(f"planc: coverage was not saved: {error!r}", file=sys.stderr)
+            _start_thread(self._serve, (started,))
+            started.acquire()
         finally:
-            self._saving = False
+            signal.pthread_sigmask(signal.SIG_SETMASK, mask)
+
+    # --- the thread
+
+    def _serve(self, started: Any) -> None:
+        try:
+            self._thread = os.readlink("/proc/thread-self").rpartition("/")[2]
+            self._announce()
+        except OSError:
+            return
+        finally:
+            started.release()
+        saved_at = time.monotonic()
+        while not self._has_exited:
+            _sleep(_POLL)
+            try:
+                if not self._announcement.exists():
+                    self._save_for_end()
+                    self._announce()
+                elif time.monotonic() > saved_at + max(_PERIOD, self._took / _SHARE):
+                    self._save()
+                    saved_at = time.monotonic()
+                self._mark()
+            except OSError:
+                _sleep(_END)  # A fault of the node, such as a full disk, may end.
+
+    def _announce(self) -> None:
+        # A crash that came between the opening and the write would find an empty file.
+        partial = self._announcement.with_suffix(".partial")
+        partial.write_text(f"Python {_CRASH_SIGNAL} {os.getpid()} + {self._thread}")
+        partial.replace(self._announcement)
+
+    def _mark(self) -> None:
+        """Leave the marker that tells of a loss, unless a save before the end removes it."""
+        with self._saving:
+            is_due = time.monotonic() > self._unmarked_until and not self._has_exited
+            if is_due and not self._is_marked and self._size():
+                self._marker.touch()
+                self._is_marked = True
+
+    # --- the ends of a process
+
+    def _exit(self) -> None:
+        with self._saving:
+            self._save_for_end()
+            self._has_exited = True
+
+    def _on_crash(self, number: int, frame: types.FrameType | None) -> None:
+        """Save on the main thread, which may have been stopped with the interpreter's lock."""
+        with self._saving, contextlib.suppress(OSError):
+            self._save_for_end()
+            self._announce()
+        if (self._savers / "freeze").exists():
+            _kill(os.getpid(), signal.SIGSTOP)
+
+    def _before_signal(self, target: int, number: int) -> None:
+        """Let the measured receivers save first, as the workers of a pool that is terminated."""
+        if number not in _ENDING_SIGNALS:
+            return
+        pids = [target]
+        if target <= 0:
+            announced = (int(each) for each in os.listdir(self._savers) if each.isdecimal())
+            pids = [each for each in announced if _group_of(each) == (-target or os.getpgrp())]
+        for pid in pids:
+            if pid == os.getpid():
+                self._save_for_end()
+            else:
+                with contextlib.suppress(OSError):
+                    _request_save(self._savers / str(pid))
+
+    def _save_for_end(self) -> None:
+        with self._saving, contextlib.suppress(OSError):
+            if self._save():
+                self._is_marked, self._unmarked_until = False, time.monotonic() + _END
+                self._marker.unlink()
+
+    # --- saving
+
+    def _size(self) -> int:
+        return sum(map(len, self._collector.data.copy().values()))
+
+    def _save(self) -> bool:
+        """Publish all data so far, and return whether that succeeded."""
+        with self._saving:
+            try:
+                if (size := self._size()) != self._saved_size and not self._has_exited:
+                    self._publish()
+                    self._saved_size = size
+            except Exception as error:
+                # A full disk must not crash the node, which does not know that it is measured.
+                if not self._has_warned:
+                    self._has_warned = True
+                    print(f"planc: coverage was not saved: {error!r}", file=sys.stderr)
+                return False
+        return True
 
     def _publish(self) -> None:
-        start_time = time.monotonic()
-        target = self._target.with_name(f"{self._target.name}.{os.getpid()}")
-        partial = target.with_name(f".partial{target.name}")
-        partial.unlink(missing_ok=True)
+        start_time = time.thread_time()
+        # A signal handler can begin a save in the middle of another.
+        partial = self._target.with_name(f".partial.{uuid.uuid4().hex}")
         data = self._new_data(basename=str(partial))
-        data.update(self._measured.get_data())
+        # A flush empties its collector, and would lose what other threads record meanwhile.
+        collector = copy.copy(self._collector)
+        collector.data = {name: own.copy() for name, own in collector.data.copy().items()}
+        collector.tracers, collector.data_lock, collector._activity = [], _lock(), lambda: True
+        collector.use_data(data, self._settings["context"])
+        collector.flush_data()
         # The project's own coverage.py may be older than 7.10, and then closes after each write.
         if hasattr(data, "close"):
             data.close(force=True)
-        partial.replace(target)
-        self._took = time.monotonic() - start_time
+        partial.replace(self._target)
+        self._took = time.thread_time() - start_time
 
-    def _request_periodic_saves(self, main_thread: int) -> None:
-        """Periodically make the main thread save, because only it can be interrupted safely."""
-        while True:
-            _sleep(max(_PERIOD, self._took / _SHARE))
-            # A program may have reset its signals, and this one would then terminate it.
-            if signal.getsignal(_SAVE_SIGNAL) == self._on_save:
-                signal.pthread_kill(main_thread, _SAVE_SIGNAL)
 
-    def _on_save(self, number: int, frame: types.FrameType | None) -> None:
-        is_nested = self._saving
-        self.save()
-        # The interrupted save repeats itself, and then gets here too.
-        if not is_nested:
-            self._announce()
-            if (self._savers / "freeze").exists():
-                os.kill(os.getpid(), signal.SIGSTOP)
+def _group_of(pid: int) -> int | None:
+    try:
+        return os.getpgid(pid)
+    except OSError:
+        return None
 
-    def _announce(self) -> None:
-        pid = os.getpid()
-        # A crash that came between the opening and the write would find an empty file.
-        partial = self._savers / f"{pid}.partial"
-        with contextlib.suppress(OSError):
-            partial.write_text(f"Python {_SAVE_SIGNAL} {pid}")
-            partial.replace(self._savers / str(pid))
 
-    def _on_terminate(self, number: int, frame: types.FrameType | None) -> None:
-        """Save, and then take the signal's default action as the program would have."""
-        self.save()
-        signal.signal(number, signal.SIG_DFL)
-        os.kill(os.getpid(), number)
+def _request_save(announcement: Path) -> None:
+    """Ask another Python process to save, and wait for that. Raises OSError."""
+    language, *_, thread = announcement.read_text().split()
+    # The thread is gone after an exit or an `exec`.
+    task = Path("/proc", announcement.name, "task", thread)
+    if language == "Python" and task.exists():
+        announcement.unlink()
+        deadline = time.monotonic() + _END
+        while task.exists() and not announcement.exists() and time.monotonic() < deadline:
+            _sleep(_POLL / 10)
 
 
 def _start_tracer(coverage: Any, settings: dict[str, Any]) -> Any:

@@ -1,14 +1,15 @@
 """Requests to the hooks that planc loads into Python, Node.js and JVM processes.
 
 A hook announces itself with a file that is named after its pid. The file has the language, a signal
-or 0, and the threads that a save needs. To ask for a save, planc removes the file and sends the
-signal; a hook without a signal polls for the file. The hook writes it again when it has saved. The
-hooks are in backend_support/launch/coverage_startup.
+or 0, and the threads that a save needs. To ask for a save, planc removes the file. The hook polls
+for it, and writes it again when it has saved. The hooks are in
+backend_support/launch/coverage_startup.
 
 Before a crash the process is stopped, and only those threads are resumed. Otherwise the service
 could use the time of the save to finish its work, which would hide a lost write. A second thread is
 resumed once the first has created `PID.next`. The file `freeze` tells a hook that runs on a thread
-of the service to stop that thread again.
+of the service to stop that thread again. The signal makes the first thread enter the hook. It is
+sent only before a crash, because it would wake a program that waits.
 
 After a `+`, the file lists helpers: threads of the runtime that never run the service's code. They
 are resumed from the start, because a save waits for one that was stopped in the middle of its work,
@@ -19,9 +20,12 @@ from __future__ import annotations
 
 import signal
 import time
-from dataclasses import dataclass
+from collections.abc import Container
+from contextlib import suppress
+from dataclasses import dataclass, replace
 from pathlib import Path
 
+from planc_runtime.code_coverage.node_folder import SAVERS, V8, mark_unsaved
 from planc_runtime.optional.linux.coverage_snapshot import tracing
 from planc_runtime.optional.linux.coverage_snapshot.process_status import ProcessStatus
 from planc_runtime.optional.linux.process import process_tree_signals, procfs
@@ -53,13 +57,13 @@ class Hook:
             hook = Hook(process.pid, Language(language), int(number), threads, helpers, file)
         except (OSError, ValueError, KeyError):
             return None
-        # After `exec`, the signal would terminate the process.
-        return hook if not hook.signal or process.catches(hook.signal) else None
+        if not hook.signal or process.handles(hook.signal):
+            return hook
+        # Without the handler, the thread would run the service. After `exec`, no helper is left.
+        return replace(hook, signal=0, threads=()) if helpers else None
 
     def request(self) -> None:
         self.announcement.unlink(missing_ok=True)
-        if self.signal:
-            process_tree_signals.send(self.pid, self.signal)
 
     def wait(self, deadline: float) -> bool:
         """Wait for the requested save of a running process, and return whether it was made."""
@@ -71,6 +75,8 @@ class Hook:
 
     def run_alone(self, deadline: float) -> bool:
         """Let a stopped process make the requested save, and return whether it did."""
+        if self.signal:
+            process_tree_signals.send(self.pid, self.signal)
         return tracing.as_tracer(lambda: self._run_threads(deadline))
 
     def _run_threads(self, deadline: float) -> bool:
@@ -94,3 +100,13 @@ class Hook:
                 return self.announcement.exists()
             time.sleep(tracing.POLL_INTERVAL)
         return True
+
+
+def mark_unsaved_scripts(folder: Path, alive: Container[int]) -> None:
+    """Mark the loss of each Node.js process of a node that has ended without writing its data."""
+    for file in (folder / SAVERS).glob("*"):
+        with suppress(OSError):
+            has_ended = file.name.isdecimal() and int(file.name) not in alive
+            is_script = has_ended and file.read_bytes().startswith(Language.JAVASCRIPT.encode())
+            if is_script and not any((folder / V8).glob(f"coverage-{file.name}-*")):
+                mark_unsaved(folder, Language.JAVASCRIPT)

@@ -8,9 +8,18 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from planc_runtime.code_coverage.node_folder import SAVERS, Journal, Loss, Program
+from planc_runtime.code_coverage.node_folder import (
+    GO,
+    SAVERS,
+    Journal,
+    Loss,
+    Program,
+    mark_unsaved,
+    unsaved_languages,
+)
 from planc_runtime.optional.linux.coverage_snapshot import program_inspection
 from planc_runtime.optional.linux.coverage_snapshot.elf_file import open_elf
+from planc_runtime.optional.linux.coverage_snapshot.hooks import mark_unsaved_scripts
 from planc_runtime.optional.linux.coverage_snapshot.snapshot import Saved
 from planc_vocabulary.source_languages import Language
 
@@ -25,6 +34,7 @@ class NodeRecorder:
         self._first: Program | None = None
         self._is_crash = False
         self._snapshot: Sequence[Saved] | None = None
+        self._earlier_counters: set[Path] = set()
 
     def starting(self, program: str) -> None:
         """Prepare for an incarnation. `program` is the first word of its command."""
@@ -34,6 +44,7 @@ class NodeRecorder:
         with open_elf("" if self.journal.has_image else path) as file:
             self._first = program_inspection.inspect(path, file)
         self._snapshot = None
+        self._earlier_counters = self._go_counters()
         self._write()
 
     def saved(self, snapshot: Sequence[Saved], number: int) -> None:
@@ -44,6 +55,8 @@ class NodeRecorder:
         """Record the programs of the incarnation, and those that could not save their data."""
         if self._first is None:
             return
+        if not self._snapshot:
+            self._mark_losses()
         # Of a node that exits by itself, only the programs of earlier incarnations are known.
         unseen = [Saved(each) for each in self.journal.programs or [self._first]]
         for each in self._snapshot or unseen:
@@ -57,24 +70,34 @@ class NodeRecorder:
             is_measured = each.program.is_instrumented or (
                 not self._snapshot and each.program.language in _INTERPRETED
             )
-            if is_measured and not each.is_saved and _loses_data(each.program, status):
+            if is_measured and not each.is_saved and self._loses_data(each.program, status):
                 self.journal.losses.append(Loss(each.program, status, bool(self._snapshot)))
             elif each.is_saved and not self._is_crash and _cuts_shutdown(each.program, status):
                 self.journal.losses.append(Loss(each.program, status, True, is_shutdown=True))
         self._first = None
         self._write()
 
+    def _mark_losses(self) -> None:
+        """Find the losses of an exit by their files, because a script may have run the program."""
+        mark_unsaved_scripts(self.folder, alive=())
+        has_run_go = any(self.folder.glob(f"{GO}/covmeta.*"))
+        if has_run_go and self._go_counters() <= self._earlier_counters:
+            mark_unsaved(self.folder, Language.GO)
+
+    def _go_counters(self) -> set[Path]:
+        return set(self.folder.glob(f"{GO}/covcounters.*"))
+
+    def _loses_data(self, program: Program, status: int) -> bool:
+        """Return whether a process that planc has not saved skips its own save at such an exit."""
+        if program.language is Language.GO and status == _GO_PANIC:
+            return True
+        if program.language is Language.PYTHON:
+            return status < 0 and Language.PYTHON in unsaved_languages(self.folder)
+        return status < 0 and not (program.language is Language.JAVA and status == -signal.SIGTERM)
+
     def _write(self) -> None:
         with suppress(OSError):
             self.journal.write(self.folder)
-
-
-def _loses_data(program: Program, status: int) -> bool:
-    """Return whether a process that planc has not saved skips its own save at such an exit."""
-    if program.language is Language.GO and status == _GO_PANIC:
-        return True
-    saves_on_signal = program.language in (Language.PYTHON, Language.JAVA)
-    return status < 0 and not (saves_on_signal and status == -signal.SIGTERM)
 
 
 def _cuts_shutdown(program: Program, status: int) -> bool:

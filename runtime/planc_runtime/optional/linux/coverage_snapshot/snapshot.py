@@ -20,7 +20,7 @@ from planc_runtime.optional.linux.coverage_snapshot import (
     tracing,
 )
 from planc_runtime.optional.linux.coverage_snapshot.elf_file import open_elf
-from planc_runtime.optional.linux.coverage_snapshot.hooks import FREEZE, Hook
+from planc_runtime.optional.linux.coverage_snapshot.hooks import FREEZE, Hook, mark_unsaved_scripts
 from planc_runtime.optional.linux.coverage_snapshot.process_status import ProcessStatus
 from planc_runtime.optional.linux.process import process_tree_signals, procfs
 from planc_vocabulary.source_languages import COMPILED, Language
@@ -49,6 +49,7 @@ def save_processes(root: int, folder: Path, number: int, is_paused: bool) -> lis
     if is_crash:
         _stop(pids, folder / SAVERS, is_paused)
     processes = list(filter(None, map(ProcessStatus.read, pids)))
+    mark_unsaved_scripts(folder, {each.inner_pid for each in processes})
     # A container is paused by its cgroup, which no tracer can lift.
     can_run = {pid for pid in pids if not is_paused or (is_crash and procfs.is_stopped(pid))}
     hooks = {each.pid: Hook.find(each, folder / SAVERS) for each in processes}
