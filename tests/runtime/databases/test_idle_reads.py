@@ -26,11 +26,15 @@ class Jars(Database):
         self.scans += 1
         return [len(self.rows)]
 
-    def _handles(self, table):
+    def _handles(self, tables):
         seen, self.rows, self.after_scan = self.rows, self.rows + self.after_scan, []
-        return seen
+        return [seen]
 
-    _connect = _ownership_doubt = _row = _write = Mock()
+    def _write(self, changes, verify):
+        self.removed = [handle for each in changes for handle, _ in each.removed]
+
+    _connect = _row = Mock()
+    _ownership_doubt = Mock(return_value=None)
     _catalog, _size = Mock(return_value=[TABLE]), Mock(return_value=(1, 1))
 
     def count(self):
@@ -44,6 +48,18 @@ def test_only_a_commit_or_a_new_connection_causes_a_scan():
     assert (jars.count(), jars.count(), jars.scans) == (2, 2, 2)
     jars.close()
     assert (jars.count(), jars.scans) == (2, 3)
+
+
+def test_a_restore_scans_only_for_what_was_committed_after_the_last_read():
+    jars = Jars()
+    first = jars.read()
+    jars.rows.append("b")
+    jars.read()
+    jars.restore(first)
+    assert (jars.removed, jars.scans) == (["b"], 2)
+    jars.rows.append("c")
+    jars.restore(first)
+    assert (jars.removed, jars.scans) == (["b", "c"], 3)
 
 
 def test_a_commit_during_a_read_shows_in_the_next():

@@ -1,7 +1,8 @@
 """Reading and restoring one database, with transfers and writes only for the rows that changed.
 
 A read narrows down in four steps: whether anything has been committed, a stamp for each table, the
-handles of the rows of each table with a new stamp, and the records of the new handles.
+handles of the rows of each table with a new stamp, and the records of the new handles. Each step
+gets all of its tables at once, because a round trip can cost more than a small table.
 """
 
 from __future__ import annotations
@@ -32,6 +33,8 @@ from planc_runtime.optional.databases.tables import (
 LOCK_TIMEOUT = 2
 """Seconds for each of two attempts."""
 
+Handles = Mapping[Table, Collection[Handle]]
+Records = Mapping[Table, Iterable[tuple[Handle, Record]]]
 T = TypeVar("T")
 
 
@@ -96,12 +99,10 @@ class Database(ABC):
         """Return a value for each table that changes with its rows."""
 
     @abstractmethod
-    def _handles(self, table: Table) -> Sequence[Handle]: ...
+    def _handles(self, tables: Sequence[Table]) -> Sequence[Sequence[Handle]]: ...
 
-    def _records(
-        self, table: Table, handles: Collection[Handle]
-    ) -> Iterable[tuple[Handle, Record]]:
-        return zip(handles, handles, strict=True)
+    def _records(self, wanted: Handles) -> Records:
+        return {table: zip(each, each, strict=True) for table, each in wanted.items()}
 
     @abstractmethod
     def _row(self, table: Table, record: Record) -> Row | None: ...
@@ -218,29 +219,33 @@ class Database(ABC):
         raise DatabaseError(f"cannot {verb} {self}: {reason}")
 
     def _read(self) -> dict[Table, bytes]:
-        mark = self._commit_mark()
-        if mark is None or mark != self._mark:
+        if not self._has_read(mark := self._commit_mark()):
             with self._transaction(writes=False) as version:
                 self._scan(version)
             self._mark = mark
         return self._states()
+
+    def _has_read(self, mark: object) -> bool:
+        return mark is not None and mark == self._mark
 
     def _states(self) -> dict[Table, bytes]:
         return {table: each.state for table, each in self._scans.items()}
 
     def _restore(self, states: Mapping[Table, bytes]) -> None:
         def verify() -> None:
-            if others := self._changes(states, version):
+            self._scan(version)
+            if others := self._changes(states):
                 raise DatabaseError(f"a trigger or a foreign key changes {others[0].table.name}")
 
         with self._transaction(writes=self._doubt is None) as version:
-            if changes := self._changes(states, version):
+            if not self._has_read(self._commit_mark()):
+                self._scan(version)
+            if changes := self._changes(states):
                 if self._doubt is not None or self.restore_obstacle:
                     raise DatabaseError(self.restore_obstacle)
                 self._write(changes, verify)
 
-    def _changes(self, states: Mapping[Table, bytes], version: object) -> list[Change]:
-        self._scan(version)
+    def _changes(self, states: Mapping[Table, bytes]) -> list[Change]:
         present, records, found = self._states(), self._pool.records, []
         if gone := [each for each, state in states.items() if state and each not in present]:
             raise DatabaseError(f"the table {gone[0].name} was altered or dropped")
@@ -260,9 +265,9 @@ class Database(ABC):
             self._select_tables()
             self._version = version
         stamps = self._stamps(list(self._scans)) if self._scans else ()
-        for (table, scan), stamp in zip(self._scans.items(), stamps, strict=True):
-            if stamp != scan.stamp:
-                self._scan_table(table, stamp)
+        found = zip(self._scans.items(), stamps, strict=True)
+        if changed := {table: stamp for (table, scan), stamp in found if stamp != scan.stamp}:
+            self._scan_tables(changed)
 
     def _select_tables(self) -> None:
         tables = list(self._catalog())
@@ -278,18 +283,22 @@ class Database(ABC):
                 del amounts[largest], sizes[largest]
         self._scans = {each: _Scan() for each in sizes}
 
-    def _scan_table(self, table: Table, stamp: object) -> None:
-        scan, known = self._scans[table], self._positions.setdefault(table, {})
-        scan.stamp, scan.handles = stamp, self._handles(table)
-        new = [each for each in scan.handles if each not in scan.positions]
-        if new:
-            for handle, record in self._records(table, new):
+    def _scan_tables(self, stamps: Mapping[Table, object]) -> None:
+        scans, wanted = {table: self._scans[table] for table in stamps}, {}
+        for (table, scan), handles in zip(scans.items(), self._handles(list(scans)), strict=True):
+            scan.stamp, scan.handles = stamps[table], handles
+            if new := [each for each in handles if each not in scan.positions]:
+                wanted[table] = new
+        for table, records in self._records(wanted).items() if wanted else ():
+            positions, known = scans[table].positions, self._positions.setdefault(table, {})
+            for handle, record in records:
                 if record not in known:
                     known[record] = self._pool.add(record, self._row(table, record))
-                scan.positions[handle] = known[record]
-        if not all(each in scan.positions for each in new):
-            raise DatabaseError(f"{table.name} changed while it was read")
-        scan.state = packed(map(scan.positions.__getitem__, scan.handles))
+                positions[handle] = known[record]
+        for table, scan in scans.items():
+            if not all(each in scan.positions for each in wanted.get(table, ())):
+                raise DatabaseError(f"{table.name} changed while it was read")
+            scan.state = packed(map(scan.positions.__getitem__, scan.handles))
 
 
 class ServerDatabase(Database):

@@ -76,9 +76,10 @@ class MongodbDatabase(ServerDatabase):
                 hashes = reply["collections"]
         return [hashes.get(each, object()) for each in names]
 
-    def _handles(self, table: Table) -> Sequence[Handle]:
+    def _handles(self, tables: Sequence[Table]) -> Sequence[Sequence[Handle]]:
         options = self._database.codec_options.with_options(document_class=RawBSONDocument)
-        return [bytes(e.raw) for e in self._database.get_collection(table.name, options).find()]
+        collections = (self._database.get_collection(each.name, options) for each in tables)
+        return [[bytes(document.raw) for document in each.find()] for each in collections]
 
     def _row(self, table: Table, record: Record) -> Row:
         return dict(_value(bson.decode(record, self._database.codec_options)))

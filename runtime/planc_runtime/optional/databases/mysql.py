@@ -10,7 +10,7 @@ from typing import Any
 import pymysql
 
 from planc_runtime.optional.databases.contents import Counters, DatabaseError, Row
-from planc_runtime.optional.databases.database import LOCK_TIMEOUT, ServerDatabase
+from planc_runtime.optional.databases.database import LOCK_TIMEOUT, Handles, Records, ServerDatabase
 from planc_runtime.optional.databases.innodb_purge import (
     await_purge_of_mariadb,
     await_purge_of_mysql,
@@ -166,11 +166,17 @@ class MysqlDatabase(ServerDatabase):
         )
         return list(self._fetch(f"select concat_ws(' ', {', '.join(parts)})")[0][0].split())
 
-    def _handles(self, table: Table) -> Sequence[Handle]:
+    def _handles(self, tables: Sequence[Table]) -> Sequence[Sequence[Handle]]:
+        return [self._handles_of(each) for each in tables]
+
+    def _handles_of(self, table: Table) -> Sequence[Handle]:
         digests = f"group_concat({self._digests[table]} separator ' ')"
         return (self._fetch(f"select {digests} from {_quoted(table.name)}")[0][0] or "").split()
 
-    def _records(
+    def _records(self, wanted: Handles) -> Records:
+        return {table: self._records_of(table, handles) for table, handles in wanted.items()}
+
+    def _records_of(
         self, table: Table, handles: Collection[Handle]
     ) -> Iterable[tuple[Handle, Record]]:
         digest, cells = self._digests[table], ", ".join(map(_cell, table.columns))

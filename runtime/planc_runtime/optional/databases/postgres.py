@@ -11,7 +11,7 @@ from psycopg.sql import Literal
 
 from planc_runtime.clients.driver_addresses import pinned
 from planc_runtime.optional.databases.contents import Counters, Row
-from planc_runtime.optional.databases.database import LOCK_TIMEOUT, ServerDatabase
+from planc_runtime.optional.databases.database import LOCK_TIMEOUT, Handles, Records, ServerDatabase
 from planc_runtime.optional.databases.servers import (
     TIMEOUT,
     Login,
@@ -157,19 +157,21 @@ class PostgresDatabase(ServerDatabase):
         self._connection.prepare_threshold = None if self._doubt else 0
         return list(self._connection.execute(f"select array[{parts}]").fetchone()[0])
 
-    def _handles(self, table: Table) -> Sequence[Handle]:
-        ((text,),) = self._fetch(f"select string_agg({_HANDLE}, ' ') from {self._sources[table]} t")
-        return (text or "").split()
+    def _handles(self, tables: Sequence[Table]) -> Sequence[Sequence[Handle]]:
+        queries = (f"select string_agg({_HANDLE}, ' ') from {self._sources[e]} t" for e in tables)
+        return [(text or "").split() for ((text,),) in self._fetch_each(queries)]
 
-    def _records(
-        self, table: Table, handles: Collection[Handle]
-    ) -> Iterable[tuple[Handle, Record]]:
+    def _records(self, wanted: Handles) -> Records:
         # Only the text is exact. JSON confuses its own null with that of SQL, for example.
-        rows = self._fetch(
+        results = self._fetch_each(
             f"select {_HANDLE}, (t.*)::text, row_to_json(t.*)::text "
             f"from {self._sources[table]} t where {_among(handles)}"
+            for table, handles in wanted.items()
         )
-        return ((handle, (text, cells)) for handle, text, cells in rows)
+        return {
+            table: [(handle, (text, cells)) for handle, text, cells in rows]
+            for table, rows in zip(wanted, results, strict=True)
+        }
 
     def _row(self, table: Table, record: Record) -> Row:
         row: dict[str, Any] = exact_json(record[1])
@@ -182,7 +184,8 @@ class PostgresDatabase(ServerDatabase):
         triggers = self._fetch(_TRIGGERS.format("R" if is_superuser else "O", names))
         steps = (self._steps(e, n, updates=not is_superuser) for n, e in enumerate(changes))
         self._fetch(
-            "set local session_replication_role = replica" if is_superuser else "",
+            # Each change of the role discards the prepared plans. No pooler is in between here.
+            "set session_replication_role = replica" if is_superuser else "",
             *(f"alter table only {table} disable trigger {name}" for table, name, _ in triggers),
             # Foreign keys are checked at the end of a statement, so the tables need no order.
             f"with {', '.join(steps)} select",
@@ -261,10 +264,14 @@ class PostgresDatabase(ServerDatabase):
 
     def _fetch(self, *statements: str) -> list[Any]:
         """Send statements in one round trip, and return the rows of the last."""
+        return self._fetch_each(statements)[-1]
+
+    def _fetch_each(self, statements: Iterable[str]) -> list[list[Any]]:
         cursor = self._connection.execute("; ".join(statements), prepare=False)
-        while cursor.nextset():
-            pass
-        return list(cursor.fetchall()) if cursor.description else []
+        results: list[list[Any]] = []
+        while not results or cursor.nextset():
+            results.append(cursor.fetchall() if cursor.rownumber is not None else [])
+        return results
 
 
 DATABASE = PostgresDatabase

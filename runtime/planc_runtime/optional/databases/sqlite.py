@@ -103,8 +103,8 @@ class SqliteDatabase(Database):
             self._stamped = self._copy, [marshal.dumps(self._all(e), _FORMAT) for e in tables]
         return self._stamped[1]
 
-    def _handles(self, table: Table) -> Sequence[Handle]:
-        return [marshal.dumps(each, _FORMAT) for each in self._all(table)]
+    def _handles(self, tables: Sequence[Table]) -> Sequence[Sequence[Handle]]:
+        return [[marshal.dumps(row, _FORMAT) for row in self._all(each)] for each in tables]
 
     def _all(self, table: Table) -> list[Any]:
         rowid = f"{_ROWID.name}, " if _ROWID in table.columns else ""
