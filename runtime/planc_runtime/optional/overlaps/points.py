@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Collection, Iterator, Sequence
 from enum import IntEnum
 from itertools import pairwise
@@ -10,7 +9,7 @@ from typing import NamedTuple
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.commits import Commits
-from planc_runtime.optional.overlaps.sql_traces import mentions, queried_in, without_literals
+from planc_runtime.optional.overlaps.sql_traces import mentions, queried_in, words_in
 from planc_runtime.optional.overlaps.stages import Entry
 
 
@@ -70,11 +69,7 @@ def _is_like(statement: SqlStatement, wanted: SqlStatement) -> bool:
     if statement.label != wanted.label:
         return False
     is_query = wanted.label.startswith("SELECT") and bool(wanted.sql)
-    return not is_query or _words(statement) == _words(wanted)
-
-
-def _words(statement: SqlStatement) -> set[str]:
-    return set(re.findall(r"\w+", without_literals(statement)))
+    return not is_query or words_in(statement) == words_in(wanted)
 
 
 def points_of(statements: Sequence[SqlStatement]) -> Iterator[Point]:

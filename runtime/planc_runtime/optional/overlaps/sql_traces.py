@@ -12,42 +12,65 @@ from planc_runtime.interfaces.sql_tokens import TokenKind, tokens
 from planc_vocabulary.sql_errors import Dialect
 
 _NUMBER = re.compile(r"\b\d+\b")
+_WORD = re.compile(r"\w+")
 _DOLLAR_QUOTE = re.compile(r"\$\w*\$")
 
 
-def without_literals(statement: SqlStatement) -> str:
-    return _NUMBER.sub("?", _code_of(statement))
+class _Code:
+    """A text without its comments, which may hold the id of a trace, and its strings."""
 
+    def __init__(self, sql: str, dialect: Dialect) -> None:
+        placeholders = {TokenKind.STRING: "?", TokenKind.COMMENT: " "}
+        text = "".join(placeholders.get(kind, text) for kind, text in tokens(sql, dialect))
+        self.without_literals = _NUMBER.sub("?", text)
+        self.words = frozenset(_WORD.findall(self.without_literals))
+        self._lowered = text.lower()
+        self._lowered_words = frozenset(_WORD.findall(self._lowered))
 
-def _code_of(statement: SqlStatement) -> str:
-    """Return a text without its comments, which may hold the id of a trace, and its strings."""
-    # The body of a `DO` is code, although it is written as a string.
-    sql = _DOLLAR_QUOTE.sub(" ", statement.sql) if statement.label == "DO" else statement.sql
-    return _without_strings(sql, statement.dialect)
+    def names(self, table: str) -> bool:
+        words, pattern = _name_of(table)
+        return words <= self._lowered_words and bool(pattern.search(self._lowered))
 
 
 @lru_cache(maxsize=4096)
-def _without_strings(sql: str, dialect: Dialect) -> str:
-    placeholders = {TokenKind.STRING: "?", TokenKind.COMMENT: " "}
-    return "".join(placeholders.get(kind, text) for kind, text in tokens(sql, dialect))
+def _name_of(table: str) -> tuple[frozenset[str], re.Pattern[str]]:
+    """Return the words that a text needs to name a table, and the slower pattern that decides."""
+    name = table.rpartition(".")[2].lower()
+    # With the name first, the search skips to its occurrences.
+    pattern = rf"{re.escape(name)}(?<!\w{re.escape(name)})(?!\w)"
+    return frozenset(_WORD.findall(name)), re.compile(pattern)
+
+
+_parsed = lru_cache(maxsize=4096)(_Code)
+"""Each trial repeats the same texts, and each is asked about many tables."""
+
+
+def _code_of(statement: SqlStatement) -> _Code:
+    # The body of a `DO` is code, although it is written as a string.
+    sql = _DOLLAR_QUOTE.sub(" ", statement.sql) if statement.label == "DO" else statement.sql
+    return _parsed(sql, statement.dialect)
+
+
+def without_literals(statement: SqlStatement) -> str:
+    return _code_of(statement).without_literals
+
+
+def words_in(statement: SqlStatement) -> frozenset[str]:
+    """Return the words of a statement that are no literals."""
+    return _code_of(statement).words
 
 
 def mentions(statement: SqlStatement, tables: Collection[str]) -> bool:
     """Return whether a statement names one of some tables. One without a text may name any."""
     if not (tables and statement.sql):
         return bool(tables)
-    text = _code_of(statement).lower()
-    names = (table.rpartition(".")[2].lower() for table in tables)
-    # The first test spares most of the searches, which cost seconds in a wide schema.
-    return any(
-        name in text and re.search(rf"(?<!\w){re.escape(name)}(?!\w)", text) for name in names
-    )
+    return any(map(_code_of(statement).names, tables))
 
 
 def named_in(statements: Iterable[SqlStatement], tables: Iterable[str]) -> set[str]:
     """Return those of some tables that the texts of some statements name."""
-    readable = [each for each in statements if each.sql]
-    return {table for table in tables if any(mentions(each, [table]) for each in readable)}
+    texts = {_code_of(each) for each in statements if each.sql}
+    return {table for table in tables if any(each.names(table) for each in texts)}
 
 
 def queried_in(statements: Iterable[SqlStatement], tables: Iterable[str]) -> set[str]:

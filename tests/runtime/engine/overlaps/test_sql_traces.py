@@ -42,6 +42,15 @@ def test_code_continues_after_it(dialect, form):
     assert mentions(statement(sql, dialect), ["orders"])
 
 
+def test_a_table_is_named_only_as_a_whole():
+    query = statement(
+        'select lines from Shop."Order-Lines", "a-order-x", items_2', Dialect.POSTGRES
+    )
+    tables = ["shop.order-lines", "ITEMS_2", "items", "rder-lines", "order-line", "lines-order"]
+
+    assert [each for each in tables if mentions(query, [each])] == tables[:2]
+
+
 def test_the_body_of_do_is_code():
     block = statement("do $b$ begin update orders set t = 'notes'; end $b$", Dialect.POSTGRES)
 
