@@ -78,10 +78,6 @@ class MeasureDefinition:
     """Whether it measures the age of data, so that no upper bound means data that stayed old."""
     needs_shared_history: bool = False
     """Whether it also needs the operations of other workloads on the same keys."""
-    bears_neighbours: bool = False
-    """Whether a scenario that judges it may run beside others, which take CPU time from it.
-    The bounds of such a measure are seconds long, and a starved run is repeated.
-    """
     gauge: str = ""
     """The resource that the engine samples for it: "memory" or "files"."""
     variant_of: str = ""
@@ -107,6 +103,14 @@ class MeasureDefinition:
     def unit(self) -> str:
         """The unit of measured values. It is empty for a bare number."""
         return _UNITS.get(self.type, self.counts)
+
+    @property
+    def is_of_speed(self) -> bool:
+        """Whether any other use of the host's CPUs may change it, so that its run must be alone.
+
+        An outage lasts for seconds. A metric of the service may be a time or a rate.
+        """
+        return self.type in ("duration", "rate", "bandwidth", "any") and not self.of_outages
 
     @property
     def has_percentiles(self) -> bool:
@@ -217,7 +221,7 @@ MEASURES: dict[str, MeasureDefinition] = {
             examples=("recovery after each fault < 3s", "recovery after each fault of write < 3s"),
             snippet="recovery after each fault < {3s}",
             better="lower", of_outages=True, function="recovery",
-            needs_shared_history=True, bears_neighbours=True,
+            needs_shared_history=True,
         ),
         MeasureDefinition(
             "send lag", "send lag", "duration",

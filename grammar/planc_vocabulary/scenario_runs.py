@@ -5,7 +5,7 @@ from __future__ import annotations
 from enum import StrEnum
 
 from planc_vocabulary.faults import CRASHES, FAULTS, FREEZING
-from planc_vocabulary.measures import ERROR_MEASURES
+from planc_vocabulary.measures import ERROR_MEASURES, MEASURES
 from planc_vocabulary.scenario_facts import Facts, Feature
 
 STRESS_CLIENTS = 4
@@ -26,6 +26,12 @@ def has_sides(facts: Facts) -> bool:
     kinds = (FAULTS[each] for each in facts.faults if each in FAULTS)
     divides = any(e.kind in FREEZING or (e.category == "link" and e.lasts) for e in kinds)
     return is_checked and divides and bool(facts.workloads)
+
+
+def may_go_side_by_side(facts: Facts, *, stress: bool) -> bool:
+    """Return whether a scenario has two runs, and no measure that a neighbour would distort."""
+    has_two = len(runs_for(facts, stress=stress)) > 1
+    return has_two and not any(MEASURES[each].is_of_speed for each in facts.measures)
 
 
 def runs_for(facts: Facts, *, stress: bool) -> tuple[Run, ...]:

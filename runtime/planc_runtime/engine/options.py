@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.engine.strategy import Strategy
 
 if TYPE_CHECKING:
+    from planc_runtime.engine.run_ahead import RunAhead
     from planc_runtime.engine.stack_pool import StackPool
 
 Progress = Callable[[dict[str, Any]], None]
@@ -68,6 +69,10 @@ class Options:
     """The means to divide the trials of `explore together` among several runs of the scenario."""
     stack: int = 1
     """The number of such a run. Only the first has a verdict that counts."""
+    run_ahead: RunAhead | None = None
+    """The means to execute the declared run in another process, beside the stress run."""
+    is_ahead: bool = False
+    """True in that process."""
     has_xfail_mark: bool = False
     """True if pytest may excuse a failure of the scenario, whatever the plan says."""
     lacks_opt_in: bool = False

@@ -6,20 +6,22 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+import time
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from planc_runtime.engine.attempts import Attempt, Outcome
-from planc_runtime.engine.attempts.decision import decide
+from planc_runtime.engine.attempts.decision import decide, foresees_declared_run, is_foreseen
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import RunFolders, scenario_folder, writing
 from planc_runtime.engine.seed_choice import first_seed
 from planc_runtime.engine.single_run import run_once
 from planc_runtime.engine.state.failed_systems import remember_failure
-from planc_runtime.engine.summary.initial_summary import initial_summary
+from planc_runtime.engine.summary.finished_run import FinishedRun
+from planc_runtime.engine.summary.initial_summary import initial_summary, write_masked
 from planc_runtime.errors import NotSupported
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.known_secrets import SECRETS
@@ -36,6 +38,10 @@ def run_scenario(
     Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc.
     """
     config = _config_of(declaration, options, test)
+    if options.is_ahead:
+        return _run_ahead(config, parameters, test), config.folder
+    ahead = options.run_ahead
+    is_offered = ahead is not None and foresees_declared_run(config) and ahead.offer()
     decision = decide(config, repeat=test.repeat, repeats=test.repeats)
     folders, walls, cut = RunFolders(config.folder), [], CutLists()
     following = next(decision)
@@ -44,9 +50,17 @@ def run_scenario(
             config.show_phase(Phase.CHECK, "a comparison run without faults")
         number = folders.begin(following.run)
         summary = initial_summary(declaration, parameters, following.options, test)
-        with cut.collecting():
-            run = run_once(following, parameters, summary)
-        walls.append(run.summary.wall)
+        if ahead and is_offered and is_foreseen(following, config) and ahead.claim():
+            with writing(config.output):
+                write_masked(summary, config.output)
+            is_offered, began = False, time.perf_counter()
+            run, lists = ahead.adopt(config.output)
+            cut.whole |= lists
+            walls.append(time.perf_counter() - began)
+        else:
+            with cut.collecting():
+                run = run_once(following, parameters, summary)
+            walls.append(run.summary.wall)
         try:
             following = decision.send(Attempt(run.summary, run.notes, number))
         except StopIteration as end:
@@ -61,6 +75,20 @@ def run_scenario(
     systems = {name for each in outcome.runs for name in each.notes.systems}
     remember_failure(config, outcome.summary, systems)
     return outcome.summary, config.folder
+
+
+def _run_ahead(
+    config: ScenarioConfig, parameters: Mapping[str, Any], test: Test
+) -> ScenarioSummary:
+    """Execute only the declared run, for the process that decides on the scenario's runs."""
+    assert config.options.run_ahead is not None
+    cut, summary = CutLists(), initial_summary(config.declaration, parameters, config.options, test)
+    RunFolders(config.folder).begin(config.run)
+    with cut.collecting():
+        run = run_once(config, parameters, summary)
+    with writing(config.folder):
+        config.options.run_ahead.store(run, dict(_masked_lists(cut, [run])))
+    return run.summary
 
 
 def _config_of(declaration: ScenarioDeclaration, options: Options, test: Test) -> ScenarioConfig:
@@ -78,14 +106,15 @@ def _whole_lists(cut: CutLists, outcome: Outcome) -> list[tuple[str, str]]:
     """Return the lists that a summary cuts short. It has been masked, and they have not."""
     if not cut.whole:
         return []
-    lists = list(cut.whole.items())
-    for redactor in (
-        *(each.notes.accounts.credentials for each in outcome.runs),
-        SECRETS.redactor(),
-    ):
-        lists = [(redactor.data(short), redactor.data(whole)) for short, whole in lists]
-    text = outcome.summary.model_dump_json()
+    lists, text = _masked_lists(cut, outcome.runs), outcome.summary.model_dump_json()
     return [each for each in lists if json.dumps(each[0], ensure_ascii=False)[1:-1] in text]
+
+
+def _masked_lists(cut: CutLists, runs: Iterable[FinishedRun]) -> list[tuple[str, str]]:
+    lists = list(cut.whole.items())
+    for redactor in (*(each.notes.accounts.credentials for each in runs), SECRETS.redactor()):
+        lists = [(redactor.data(short), redactor.data(whole)) for short, whole in lists]
+    return lists
 
 
 def _store(outcome: Outcome, folders: RunFolders) -> None:

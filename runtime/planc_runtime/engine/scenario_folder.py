@@ -29,6 +29,8 @@ def scenario_folder(plan_key: str, test: Test, options: Options) -> Path:
     if defect := options.strategy.defect:
         parts.append(f"control-{defect.partition(':')[0]}")
     name = file_name("+".join(parts), ignores_case=IGNORES_LETTER_CASE)
+    if options.is_ahead and options.run_ahead is not None:
+        return options.run_ahead.output(name)
     if options.stack > 1:
         # The reports would take a folder among the scenarios for another scenario.
         return options.reports / plan_key / f"stack-{options.stack}" / name

@@ -27,6 +27,8 @@ _CROWDED_CAPACITY = 0.6
 """The same share if there are more loads than cores. Their bursts then queue for a CPU long before
 the host is full, and the repetition of a starved run costs more than its overlap has saved."""
 _UNSTEADY = (Phase.BUILD, Phase.START, Phase.STOP, Phase.CONVERT, Phase.ENDED)
+_FULL_MEMORY = 1.0
+"""The seconds in the average that says whether the loads fill the host. It takes about two."""
 _STAGGER, _CORES_PER_READING = 30.0, 2
 """A check that reads every key fills two cores, with its client and the service, and has a bound to
 meet. Scenarios of one plan tend to be equally long, so those with such checks start apart."""
@@ -70,6 +72,8 @@ class LoadDemand:
         self._samples: dict[str, _Usage] = {}
         self._busy = self._run_seconds = 0.0
         """The host's busy time and the time of all runs, in which older readings count less."""
+        self._loaded = 0.0
+        """The share of the CPUs that was busy of late, while no cluster was changing."""
 
     def observe(self, running: Sequence[Activity]) -> None:
         """Attribute the CPU time since the last call to the loads, unless a cluster is changing."""
@@ -81,12 +85,19 @@ class LoadDemand:
         kept = math.exp(-elapsed / _RUN_MEMORY)
         self._busy = self._busy * kept + now.busy - last.busy
         self._run_seconds = self._run_seconds * kept + elapsed * len(running)
+        self._loaded *= math.exp(-elapsed / _FULL_MEMORY)
         if not (is_steady and was_steady and elapsed):
             return
         share = (now.busy - last.busy) / elapsed
+        self._loaded += share * (1 - math.exp(-elapsed / _FULL_MEMORY))
         for plan in loads:
             usage = self._samples.get(plan, _Usage())
             self._samples[plan] = usage.after(elapsed, share / len(running), share / loads.total())
+
+    @property
+    def is_exceeded(self) -> bool:
+        """Whether the present loads need more than the host has, against the prediction."""
+        return self._loaded > _CAPACITY
 
     def is_known(self, plan: str) -> bool:
         return self._samples.get(plan, _Usage()).seconds >= _SAMPLE

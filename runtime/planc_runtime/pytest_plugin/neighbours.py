@@ -68,9 +68,8 @@ class Neighbours:
         self._occupants[seat.folder] = occupant
         return seat.folder
 
-    def is_void(self, seat: Path) -> bool:
-        """Return whether a run need not be awaited."""
-        return Seat(seat).eviction is not None and not Seat(seat).has_early_violation
+    def departure_so_far(self, seat: Path) -> Departure:
+        return Departure.of(Seat(seat), {})
 
     def leave(self, seat: Path) -> Departure:
         """Free the seat of a run whose processes have all ended."""
@@ -102,7 +101,7 @@ def _declared_reason(
         return "its module is edited or old, so its Python may write any file"
     if Feature.FIND_LARGEST in facts.features:
         return "it has `find largest`"
-    if judged := sorted(each for each in facts.measures if not MEASURES[each].bears_neighbours):
+    if judged := sorted(each for each in facts.measures if MEASURES[each].is_of_speed):
         return f"it judges {judged[0]}"
     if Feature.STEP_LATENCY in facts.features:
         return "it judges the latency of a step"

@@ -43,6 +43,22 @@ class Departure(NamedTuple):
                 return cls(f"{path} is read back, and scenarios would share it", Cause.CONFLICT)
         return found._replace(unseen=seat.unseen)
 
+    @property
+    def is_void(self) -> bool:
+        """Whether the run need not be awaited."""
+        return self.cause is not None and not self.has_early_violation
+
+    def joined(self, other: Departure) -> Departure:
+        """Sum up two runs of one scenario. An eviction of either is one of the scenario."""
+        evicted = other if other.cause and not self.cause else self
+        return Departure(
+            evicted.reason,
+            evicted.cause,
+            self.has_early_violation or other.has_early_violation,
+            self.interruptible or other.interruptible,
+            self.unseen or other.unseen,
+        )
+
 
 class RunRecord:
     def __init__(self, folder: Path) -> None:

@@ -6,7 +6,8 @@ in sequence they would have found the evicted run's data.
 
 It has no thread and no event loop, because the session's process forks.
 
-If no test can start, the room goes to further stacks for the trials of an `explore together`.
+Free room goes first to the declared run of a scenario that is in its stress run, and then to the
+next test. If no test can start, it goes to further stacks for the trials of an `explore together`.
 
 Only `planc run` without `-n` uses it. `shared_host` keeps separate processes apart.
 
@@ -43,9 +44,11 @@ from planc_runtime.backend_support.seat import Cause
 from planc_runtime.backends.catalog import BUILT_IN, traits_of
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE
+from planc_runtime.engine.run_ahead import RunAhead
 from planc_runtime.engine.stack_pool import required_stacks, stacks_to_fill_host
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.errors import CannotRun
+from planc_runtime.pytest_plugin.early_run import EarlyRun, open_run_ahead
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_runtime.pytest_plugin.execution import (
     RESULT_AHEAD,
@@ -68,6 +71,7 @@ from planc_runtime.session_request import TMPDIR_VARIABLE
 from planc_vocabulary.backend_choice import is_allowed
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_facts import Feature
+from planc_vocabulary.scenario_runs import may_go_side_by_side
 
 
 @dataclass(eq=False)
@@ -78,7 +82,9 @@ class _Run:
     seat: Path
     resources: ExitStack
     stacks: FurtherStacks | None
+    ahead: RunAhead | None
     neighbours: list[_Run] = field(default_factory=list)
+    early: EarlyRun | None = None
     phase: str = Phase.BUILD
     began: float = field(default_factory=time.monotonic)
     is_interrupted: bool = False
@@ -89,7 +95,20 @@ class _Run:
 
     @property
     def has_ended(self) -> bool:
-        return self.fork.ending is not None and not (self.stacks and self.stacks.running)
+        has_helpers = (self.stacks and self.stacks.running) or (
+            self.early and self.early.is_running
+        )
+        return self.fork.ending is not None and not has_helpers
+
+    @property
+    def rivals_waited(self) -> float:
+        """The seconds in which the runs beside its most delayed one waited for a CPU."""
+        own = min(self.waited, self.early.waited) if self.early else 0.0
+        return own + sum(each.longest_wait for each in self.neighbours)
+
+    @property
+    def longest_wait(self) -> float:
+        return max(self.waited, self.early.waited if self.early else 0.0)
 
     @property
     def has_final_verdict(self) -> bool:
@@ -145,7 +164,7 @@ class Scheduler:
                 self._judge_starvation(run)
             elif _is_excluded(item) or not (self._running or self._needs_fork(item)):
                 yield self._queue.popleft(), self._following()
-            elif not (self._start_next() or self._start_further_stack()):
+            elif not (self._start_early_run() or self._start_next() or self._start_further_stack()):
                 self._wait()
 
     @contextmanager
@@ -199,7 +218,7 @@ class Scheduler:
     def _needs_fork(self, item: pytest.Item) -> bool:
         if item in self._evictions or item in self._repeated_alone:
             return item in self._evictions
-        if is_divisible(item) and self._may_share(item):
+        if has_further_runs(item) and self._may_share(item):
             return True
         # A test without a neighbour needs no guard.
         later = (each for each in self._queue if each is not item and not _is_excluded(each))
@@ -226,18 +245,42 @@ class Scheduler:
         options, folder = _options(item), folder_of(item)
         resources = self._resources.enter_context(ExitStack())
         # A repetition after an eviction must stay alone.
-        is_divided = is_divisible(item) and item not in self._evictions
+        is_alone = item in self._evictions
+        is_divided = is_divisible(item) and not is_alone
         stacks = FurtherStacks(item, options, resources) if is_divided else None
+        ahead = open_run_ahead(folder, resources) if _has_two_runs(item) and not is_alone else None
         self._session.pytest_runtest_logstart(item.nodeid)
         own = replace(options, seat=seat, stack_pool=stacks.pool if stacks else None)
+        own = replace(own, run_ahead=ahead)
         fork = self._fork(item, own, resources)
         slot = self._admission.admit()
-        run = _Run(item, fork, slot, seat, resources, stacks, list(self._running))
+        run = _Run(item, fork, slot, seat, resources, stacks, ahead, list(self._running))
         for each in self._running:
             each.neighbours.append(run)
         self._running.append(run)
         self._records.setdefault(item, RunRecord(folder))
         return True
+
+    def _start_early_run(self) -> bool:
+        for run in self._running:
+            item, ahead = run.item, run.ahead
+            if ahead is None or not ahead.is_offered or run.fork.ending is not None:
+                continue
+            if not self._has_room(item):
+                return False
+            if (seat := self._neighbours.admit(imported_declaration(item))) is None:
+                return False
+            if not ahead.take():
+                self._neighbours.leave(seat)
+                continue
+            options = replace(
+                _options(item), seat=seat, fallbacks=(), run_ahead=ahead, is_ahead=True
+            )
+            fork = self._fork(item, options, run.resources)
+            leave = partial(self._leave, seat, self._admission.admit())
+            run.early = EarlyRun(item, ahead, fork, seat, leave)
+            return True
+        return False
 
     def _start_further_stack(self) -> bool:
         for run in self._running:
@@ -287,12 +330,16 @@ class Scheduler:
         return ForkedRun(item, options, self._session, variables)
 
     def _activities(self) -> list[Activity]:
-        now = time.monotonic()
-        return [
-            _activity(each.item, each.phase, now - each.began)
-            for each in self._running
-            for _ in range(1 + (each.stacks.running if each.stacks else 0))
-        ]
+        now, runs = time.monotonic(), list[_Run | EarlyRun](self._early_runs())
+        for run in self._running:
+            only_waits = (
+                run.early is not None and run.early.is_running and run.early.ahead.is_awaited
+            )
+            runs += [run] * ((not only_waits) + (run.stacks.running if run.stacks else 0))
+        return [_activity(each.item, each.phase, now - each.began) for each in runs]
+
+    def _early_runs(self) -> list[EarlyRun]:
+        return [each.early for each in self._running if each.early and each.early.is_running]
 
     @cached_property
     def _tmpdirs(self) -> Path:
@@ -309,24 +356,44 @@ class Scheduler:
         self._relay_progress()
         self._admission.sample()
         self._demand.observe(self._activities())
+        if self._demand.is_exceeded:
+            self._give_back_early_runs()
         for run in list(self._running):
             if run.has_ended:
                 self._conclude(run)
-            elif not run.is_interrupted and self._neighbours.is_void(run.seat):
+            elif not run.is_interrupted and self._is_void(run):
                 self._void_after(run.item)
                 self._interrupt(run)
 
+    def _give_back_early_runs(self) -> None:
+        """Let a scenario's runs follow each other, before both starve and are repeated."""
+        for early in self._early_runs():
+            if early.ahead.give_back():
+                early.interrupt()
+
+    def _is_void(self, run: _Run) -> bool:
+        so_far, early = self._neighbours.departure_so_far, run.early
+        if early is None:
+            return so_far(run.seat).is_void
+        of_early = so_far(early.seat) if early.is_running else early.departure
+        return so_far(run.seat).joined(of_early).is_void
+
     def _relay_progress(self) -> None:
         active, poll = [each for each in self._running if each.fork.ending is None], select.poll()
-        for run in active:
-            poll.register(run.fork, select.POLLIN)
+        early_runs = self._early_runs()
+        for fork in (*(each.fork for each in active), *(each.fork for each in early_runs)):
+            poll.register(fork, select.POLLIN)
         poll.poll(PERIOD * 1000)
         for run in active:
             for line in run.fork.progress():
                 if isinstance(message := decode(line), ScenarioAdvanced):
                     run.phase = message.phase or run.phase
                 self._session.write_line(line)
+        for line in [line for each in early_runs for line in each.progress()]:
+            self._session.write_line(line)
         for run in self._running:
+            if run.early is not None and run.fork.ending is not None:
+                run.early.interrupt()
             if run.stacks is not None:
                 run.stacks.collect()
                 if run.fork.ending is not None:
@@ -339,7 +406,10 @@ class Scheduler:
         if run.stacks is not None:
             run.stacks.keep_logs()
         departure, summary = self._neighbours.leave(run.seat), record.summary
-        run.waited = ending.cpu_wait * summary.wall if summary else 0.0
+        run.waited, cpu_wait = ending.cpu_wait * summary.wall if summary else 0.0, ending.cpu_wait
+        if run.early is not None:
+            departure = departure.joined(run.early.departure)
+            cpu_wait = max(cpu_wait, run.early.counted_wait)
         eviction = self._evictions.pop(item, None)
         reasons = summary.reasons if summary else []
         if departure.reason:
@@ -354,13 +424,15 @@ class Scheduler:
             self._repeated_alone.add(item)
         else:
             record.annotate(departure, eviction)
-            is_judged = run.neighbours and not (ending.error or ending.is_interrupted)
+            is_judged = (run.neighbours or run.early) and not (
+                ending.error or ending.is_interrupted
+            )
             if is_judged and summary:
                 was_idle = self._admission.had_idle_time(run.slot)
-                run.lack_of_cpu = lack_of_cpu(summary, ending.cpu_wait, had_idle_time=was_idle)
+                run.lack_of_cpu = lack_of_cpu(summary, cpu_wait, had_idle_time=was_idle)
             # This comes last, so that an interrupt cannot report a pass that is still in doubt.
             self._held[item] = run
-        run.slot.is_overloaded = bool(run.lack_of_cpu) and ending.cpu_wait > SLOWED_SHARE
+        run.slot.is_overloaded = bool(run.lack_of_cpu) and cpu_wait > SLOWED_SHARE
         self._admission.release(run.slot)
         run.resources.close()
 
@@ -390,7 +462,7 @@ class Scheduler:
     def _judge_starvation(self, run: _Run) -> None:
         """Call this when all neighbours of the run have ended."""
         reason, run.lack_of_cpu = run.lack_of_cpu, ""
-        if have_competed(run.waited, sum(each.waited for each in run.neighbours)):
+        if have_competed(run.longest_wait, run.rivals_waited):
             self._session.notify(f"{_name(run.item)} is repeated alone, because {reason}")
             del self._held[run.item]
             self._discard(run.item, reason, is_starved=True)
@@ -405,12 +477,16 @@ class Scheduler:
         if not run.is_interrupted:
             run.is_interrupted = True
             run.fork.interrupt()
+            if run.early is not None:
+                run.early.interrupt()
 
     def _stop(self) -> None:
         """Interrupt the forks, and wait until they have stopped their nodes."""
         while not all(each.has_ended for each in self._running):
             for run in self._running:
                 run.fork.interrupt()
+                if run.early is not None:
+                    run.early.interrupt(is_urgent=True)
                 if run.stacks is not None:
                     run.stacks.interrupt()
             try:
@@ -444,6 +520,18 @@ def starts_cluster(item: pytest.Item) -> bool:
     if may_be_skipped(item):
         return False
     return _is_allowed(item) and traits_of(options_of(item, declaration).backend).side_by_side
+
+
+def has_further_runs(item: pytest.Item) -> bool:
+    """Return whether a scenario can use the room of the host without any other scenario."""
+    return is_divisible(item) or _has_two_runs(item)
+
+
+def _has_two_runs(item: pytest.Item) -> bool:
+    if not isinstance(item, pytest.Function) or not starts_cluster(item):
+        return False
+    declaration = imported_declaration(item)
+    return may_go_side_by_side(declaration.facts, stress=declaration.stress is not False)
 
 
 def is_divisible(item: pytest.Item) -> bool:

@@ -49,11 +49,14 @@ class SideBySide:
         if request_of(config).backend == "sim" and all(map(_begins_on_sim, session.items)):
             self._start_lanes(session)
             return None
-        from planc_runtime.pytest_plugin.scheduler import Scheduler, is_divisible, starts_cluster
+        from planc_runtime.pytest_plugin.scheduler import (
+            Scheduler,
+            has_further_runs,
+            starts_cluster,
+        )
 
-        if sum(map(starts_cluster, session.items)) < 2 and not any(
-            map(is_divisible, session.items)
-        ):
+        items = session.items
+        if sum(map(starts_cluster, items)) < 2 and not any(map(has_further_runs, items)):
             return None
         with closing(Scheduler(self._session, session.items)) as scheduler:
             self._scheduler = scheduler
@@ -106,9 +109,11 @@ class SideBySide:
 
 
 def _may_overlap(session: pytest.Session) -> bool:
-    """A single scenario may still divide the trials of its `explore together`."""
+    """A single scenario may still have two runs, or divide the trials of its `explore together`."""
     facts = (each.stated_facts for each in map(declaration_of, session.items) if each)
-    return len(session.items) > 1 or any(e and Feature.OVERLAPS in e.features for e in facts)
+    return len(session.items) > 1 or any(
+        each and (Feature.OVERLAPS in each.features or each.measures) for each in facts
+    )
 
 
 def _begins_on_sim(item: pytest.Item) -> bool:

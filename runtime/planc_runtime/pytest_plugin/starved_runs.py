@@ -6,11 +6,11 @@ only some runs would get a second chance to hide.
 
 from __future__ import annotations
 
-from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE, STARVED_SHARE
+from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE, STARVED_ERRORS, STARVED_SHARE
 from planc_runtime.engine.record.facts import REACHED
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.results.repetition_rule import Disturbance, is_repeated_alone
-from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.result_kinds import ResultKind
 
 _OWN_EXITS = (ResultKind.UNEXPECTED_EXIT, ResultKind.CRASH_LOOP)
@@ -28,6 +28,8 @@ def lack_of_cpu(summary: ScenarioSummary, cpu_wait: float, *, had_idle_time: boo
     is_starved = cpu_wait > STARVED_SHARE and not had_idle_time
     if is_starved or (cpu_wait > SLOWED_SHARE and not _bears_short_waits(summary)):
         return f"it waited for a CPU in {cpu_wait:.0%} of its time beside other scenarios"
+    if _has_only_starved_errors(summary):
+        return "its errors came while its nodes waited for a CPU beside other runs"
     kinds = {each.kind for each in summary.reasons} | {each.kind for each in summary.expectations}
     if summary.verdict is ScenarioVerdict.INCONCLUSIVE and ResultKind.OVERLOAD in kinds:
         return "the host was overloaded while it ran beside other scenarios"
@@ -43,8 +45,19 @@ def have_competed(own_wait: float, wait_of_neighbours: float) -> bool:
     return wait_of_neighbours >= _CONTENTION * own_wait
 
 
+def _violations(summary: ScenarioSummary) -> list[ExpectationSummary]:
+    return [each for each in summary.expectations if each.result in (Result.FAILED, Result.XFAILED)]
+
+
+def _has_only_starved_errors(summary: ScenarioSummary) -> bool:
+    """A known bug that shows anyway does not keep a failure from being repeated."""
+    violated = _violations(summary)
+    deciding = [each for each in violated if each.result is Result.FAILED] or violated
+    return bool(deciding) and all(STARVED_ERRORS in each.data for each in deciding)
+
+
 def _is_inexcusable(summary: ScenarioSummary) -> bool:
-    violated = [e for e in summary.expectations if e.result in (Result.FAILED, Result.XFAILED)]
+    violated = _violations(summary)
     if any(each.concern is Concern.SAFETY or each.kind in _OWN_EXITS for each in violated):
         return True
     has_own_exit = any(not each.cause for each in summary.exits)

@@ -87,6 +87,8 @@ class ScenarioAdvanced:
     """The kind of the run that enters the phase, such as "stress"."""
     spent: Mapping[str, float] | None = None
     """The seconds of each phase of a real run that has ended. Brief phases are not announced."""
+    is_ahead: bool = False
+    """True for a declared run that has its own process, beside the scenario's stress run."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -55,6 +55,17 @@ def test_a_pause_of_busy_stacks_makes_no_room():
     assert not host.demand.fits_like_the_others(stacks)
 
 
+def test_only_lasting_loads_exceed_the_host():
+    host = Host()
+    host.spend(9, 1.0, runs(2, Phase.START))
+    host.spend(1, 1.0, runs(2))
+    assert not host.demand.is_exceeded
+    host.spend(2, 1.0, runs(2))
+    assert host.demand.is_exceeded
+    host.spend(1, 1.0, runs(2, Phase.STOP))
+    assert not host.demand.is_exceeded
+
+
 def test_each_plan_is_measured():
     host = Host()
     host.spend(2, 0.1, runs(2))

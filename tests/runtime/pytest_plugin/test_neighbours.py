@@ -66,7 +66,7 @@ def test_what_a_declaration_tells(declared, neighbours):
     assert {name: reason(each, LOCAL, ()) for name, each in declared.items()} == {
         "recovery": None,
         "latency": "it judges latency",
-        "availability": "it judges availability",
+        "availability": None,
         "step": "it judges the latency of a step",
         "throttle": "a throttled node must get its share of the CPU",
         "call": "it runs a program in the project, where that may write any file",

@@ -104,7 +104,7 @@ def stage(tmp_path, monkeypatch):
     fakes = {
         "ForkedRun": lambda item, options, *_: ScriptedRun(stage, item, options.seat),
         "HostAdmission": Mock(return_value=Mock(had_idle_time=lambda _: False)),
-        "LoadDemand": Mock(),
+        "LoadDemand": Mock(return_value=Mock(is_exceeded=False)),
         "PERIOD": 0,
         "declaration_of": lambda _: declaration,
         "imported_declaration": lambda _: declaration,

@@ -2,6 +2,7 @@
 
 import pytest
 
+from planc_runtime.engine.overload.cpu_waits import STARVED_ERRORS
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.pytest_plugin.starved_runs import lack_of_cpu
 from planc_runtime.results.summary import (
@@ -19,6 +20,11 @@ def checked(result: Result, concern: Concern, kind: ResultKind = ResultKind.CHEC
     return {"expectations": [each]}
 
 
+SHED = ExpectationSummary(line="", text="", result=Result.FAILED, data={STARVED_ERRORS: True})
+SHED.concern = Concern.SERVICE
+OTHER = SHED.model_copy(update={"data": {}})
+
+
 @pytest.mark.parametrize(
     ("verdict", "fields", "if_starved", "otherwise"),
     [
@@ -31,6 +37,8 @@ def checked(result: Result, concern: Concern, kind: ResultKind = ResultKind.CHEC
         ("error", checked(Result.FAILED, Concern.SAFETY), False, False),
         ("inconclusive", checked(Result.INCONCLUSIVE, Concern.SAFETY), True, False),
         ("inconclusive", {"reasons": [Reason(kind=ResultKind.OVERLOAD, text="")]}, True, True),
+        ("failed", {"expectations": [SHED]}, True, True),
+        ("failed", {"expectations": [SHED, OTHER]}, True, False),
         ("error", {}, True, False),
         ("error", {"exits": [ExitSummary(node="n1", at=0, status=-6)]}, False, False),
         ("error", {"reasons": [Reason(kind=ResultKind.BUILD_FAILED, text="")]}, False, False),

@@ -51,6 +51,19 @@ class RunningScenario:
     """The checks that have failed, with their times. A display removes them as it prints them."""
     new_folder: str = ""
     """The private folder of its current run, until a display has named it."""
+    ahead: ScenarioAdvanced | None = None
+    """The phase of its declared run, while that is hidden behind the stress run."""
+
+    def advance(self, message: ScenarioAdvanced) -> None:
+        if message.is_ahead and self.run:
+            self.ahead = message if message.phase else self.ahead
+            return
+        if message.phase == Phase.ENDED and self.ahead is not None:
+            message, self.ahead = self.ahead, None
+        self.text = message.text
+        if message.phase:
+            self.phase, self.run = message.phase, message.run
+            self.has_had_stress_run |= bool(message.run)
 
     @property
     def activity(self) -> str:
@@ -97,10 +110,7 @@ class RunProgress:
             case ScenarioAdvanced():
                 self.time.advance(message, now)
                 if scenario := self.running.get(message.id):
-                    scenario.text = message.text
-                    if message.phase:
-                        scenario.phase, scenario.run = message.phase, message.run
-                        scenario.has_had_stress_run |= bool(message.run)
+                    scenario.advance(message)
             case Notice():
                 self.notices += [message.text] * message.milestone
                 if message.id in self.running:

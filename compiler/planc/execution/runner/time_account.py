@@ -48,18 +48,19 @@ class TimeAccount:
     _busy_since: float = 0.0
 
     def advance(self, message: ScenarioAdvanced, now: float) -> None:
+        run = f"{message.id} ahead" if message.is_ahead else message.id
         if message.phase == Phase.ENDED:
-            self.end(message.id, now, message.spent)
+            self.end(run, now, message.spent)
             return
-        if previous := self._current.get(message.id):
-            self._book(message.id, previous, now)
+        if previous := self._current.get(run):
+            self._book(run, previous, now)
             phase = message.phase or previous.phase
         elif phase := message.phase:
             self.runs += 1
             self._busy_since = self._busy_since if self._current else now
         else:
             return
-        self._current[message.id] = _Activity(phase, message.text, now)
+        self._current[run] = _Activity(phase, message.text, now)
         self.peak = max(self.peak, len(self._current))
 
     def end(self, scenario: str, now: float, spent: Mapping[str, float] | None = None) -> None:

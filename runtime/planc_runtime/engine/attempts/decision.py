@@ -31,6 +31,21 @@ def decide(config: ScenarioConfig, *, repeat: int = 0, repeats: int = 1) -> Deci
     return _with_one_seed(config)
 
 
+def foresees_declared_run(config: ScenarioConfig) -> bool:
+    """Return whether a run with these very settings usually follows the stress run."""
+    declaration, strategy = config.declaration, config.strategy
+    runs = runs_for(declaration.facts, stress=declaration.stress is not False)
+    # These may end with the stress run, or learn from it.
+    may_end = strategy.only_run is not None or strategy.stop_at is not None
+    is_steered = may_end or strategy.tries_neighbouring_steps
+    return len(runs) > 1 and not is_steered and config.options.hold_fd is None
+
+
+def is_foreseen(run: ScenarioConfig, config: ScenarioConfig) -> bool:
+    """Return whether a run is that one. What it is told of the stress run only shortens waits."""
+    return replace(run, has_failed_before=False, earlier_outages=frozenset()) == config
+
+
 def _with_one_seed(config: ScenarioConfig) -> Decision[Outcome]:
     if config.strategy.tries_neighbouring_steps:
         from planc_runtime.engine.attempts.neighbouring_steps import with_neighbouring_steps

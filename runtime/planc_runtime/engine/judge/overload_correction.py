@@ -8,6 +8,9 @@ the result is inconclusive.
 A failure is computed a third time, without the time in which the nodes waited for a CPU
 (`engine.overload.cpu_waits`). It stands only if it is still a failure.
 
+No clock undoes an error, and a service may shed load when it lacks CPU time. A failure that rests
+on such errors stands, but is marked, so that a run which had neighbours is repeated without them.
+
 These clocks are generous, because queues multiply a delay. They must not excuse an outage of prompt
 errors, or data that never arrived. Such a failure gets back only the time that was really lost.
 """
@@ -21,7 +24,7 @@ from collections.abc import Callable, Container, Iterable, Iterator
 from dataclasses import dataclass, replace
 
 from planc_runtime.engine.judge.selection import MeasuredRuns, timeline_of
-from planc_runtime.engine.overload.cpu_waits import PERIOD, CpuWaits
+from planc_runtime.engine.overload.cpu_waits import PERIOD, STARVED_ERRORS, CpuWaits
 from planc_runtime.engine.overload.detector import OVERLOAD_SHARE
 from planc_runtime.engine.overload.patience import MAX_FACTOR
 from planc_runtime.engine.record.entries import HostDelays
@@ -38,6 +41,8 @@ DISCOUNT = 0.999
 """The fraction of overloaded time that is discounted. It is below 1 so that rates stay finite."""
 CATCH_UP = 0.01
 """Seconds after an overload in which planc is still catching up."""
+AFTERMATH = 1.0
+"""Seconds after a lack of CPU time in which a full queue or an election may still cause errors."""
 
 
 class OverloadCorrection:
@@ -127,6 +132,22 @@ class _ContentionCorrection(OverloadCorrection):
         return corrected
 
 
+class _WithoutStarvedErrors(OverloadCorrection):
+    """A run in which the service has served all requests that met a lack of CPU time."""
+
+    def __init__(self, starved: Iterable[tuple[float, float]]) -> None:
+        super().__init__()
+        self._starved = Intervals.union((start, end + AFTERMATH) for start, end in starved)
+
+    def history(self, history: History) -> History:
+        return History([_served(each) if self._is_starved(each) else each for each in history])
+
+    def _is_starved(self, operation: Operation) -> bool:
+        if operation.served or operation.completed is None:
+            return False
+        return self._starved.touches(operation.intended, operation.completed)
+
+
 class _LostTimeCorrection(OverloadCorrection):
     """A run without the time that was really lost, up to the limit of an extended wait."""
 
@@ -149,9 +170,11 @@ class _WithoutSlowness(_LostTimeCorrection):
     def _correct(self, operation: Operation) -> Operation:
         found = super()._correct(operation)
         found.invoked = found.completed = found.intended
-        if operation.index in self._errors:
-            return found
-        return replace(found, outcome=Outcome.OK, error=None, error_class=None)
+        return found if operation.index in self._errors else _served(found)
+
+
+def _served(operation: Operation) -> Operation:
+    return replace(operation, outcome=Outcome.OK, error=None, error_class=None)
 
 
 def _thinned(start: float, end: float) -> Iterator[tuple[float, float]]:
@@ -182,8 +205,21 @@ class OverloadCheck:
         verdict = self._unless_starved(self._unless_overloaded(recorded, check), check)
         is_excused = recorded.result is Result.FAILED and verdict.result is not Result.FAILED
         if is_excused and self._is_more_than_slow(recorded, check, measure):
-            return recorded
+            verdict = recorded
+        if verdict.result is Result.FAILED and self._rests_on_starved_errors(check, measure):
+            return replace(verdict, data=verdict.data | {STARVED_ERRORS: True})
         return verdict
+
+    def _rests_on_starved_errors(self, check: Check, measure: str) -> bool:
+        is_alone = measure in MEASURES_BY_LABEL and MEASURES_BY_LABEL[measure].is_of_speed
+        if is_alone or not self.record.cpu_waits.periods or not (starved := self._starved()):
+            return False
+        return check(_WithoutStarvedErrors(starved)).result is not Result.FAILED
+
+    def _starved(self) -> list[tuple[float, float]]:
+        load = timeline_of(None, self._runs)
+        ends = (o.completed for o in self._runs.history if o.workload and o.completed)
+        return self.record.cpu_waits.starved(load.start, max(load.end, max(ends, default=0.0)))
 
     def _is_more_than_slow(self, failure: Verdict, check: Check, measure: str) -> bool:
         """Return whether missing data or prompt errors cause a failure by themselves."""
@@ -205,14 +241,10 @@ class OverloadCheck:
         waits = self.record.cpu_waits
         if verdict.result is not Result.FAILED or not waits.periods:
             return verdict
-        load = timeline_of(None, self._runs)
-        ends = (o.completed for o in self._runs.history if o.workload and o.completed)
-        starved = waits.starved(load.start, max(load.end, max(ends, default=0.0)))
-        if (
-            check(_ContentionCorrection([*self.record.overloaded, *starved], waits)).result
-            is Result.FAILED
-        ):
+        correction = _ContentionCorrection([*self.record.overloaded, *self._starved()], waits)
+        if check(correction).result is Result.FAILED:
             return verdict
+        load = timeline_of(None, self._runs)
         measured = f"{verdict.measured}, but {waits.report(load.start, load.end)}"
         return replace(
             verdict, result=Result.INCONCLUSIVE, measured=measured, kind=ResultKind.OVERLOAD

@@ -24,6 +24,8 @@ slowed.
 """
 _NEGLIGIBLE = 0.01
 """The fraction of time that nodes wait even on an idle host."""
+STARVED_ERRORS = "starved errors"
+"""The key in the data of a failed measure that would hold without the errors of starved periods."""
 ADVICE = "run it on a less busy host, or with fewer scenarios in parallel"
 
 

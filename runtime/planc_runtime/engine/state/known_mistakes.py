@@ -120,7 +120,7 @@ def _is_ordinary(config: ScenarioConfig) -> bool:
     """Return whether the plan alone says how the run begins, and no search needs its result."""
     declaration, options = config.declaration, config.options
     is_special = Feature.OWN_CLUSTER in declaration.facts.features or declaration.fixture_names
-    is_changed = options.plant or options.stays_up or options.stack > 1
+    is_changed = options.plant or options.stays_up or options.stack > 1 or options.is_ahead
     return config.strategy.takes_shortcuts and not (is_special or is_changed)
 
 

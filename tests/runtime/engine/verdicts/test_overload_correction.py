@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.engine.judge.overload_correction import DISCOUNT, OverloadCorrection
-from planc_runtime.engine.overload.cpu_waits import Period
+from planc_runtime.engine.overload.cpu_waits import STARVED_ERRORS, Period
 from planc_runtime.engine.overload.detector import PERIOD, OverloadMonitor
 from planc_runtime.engine.wiring import state
 from planc_runtime.history import Outcome, Timeline
@@ -194,3 +194,24 @@ def test_a_wait_for_a_cpu_excuses_only_what_it_explains(
     summary = play(step)
     assert summary.verdict == verdict, summary.because
     assert ("the nodes waited for a CPU" in summary.because) == (verdict == "inconclusive")
+
+
+@pytest.mark.parametrize(("start", "is_marked"), [(2.0, True), (6.0, False)])
+def test_a_failure_is_marked_if_its_errors_met_a_lack_of_cpu(
+    play: Any, monkeypatch: pytest.MonkeyPatch, start: float, is_marked: bool
+) -> None:
+    class Contended(OverloadMonitor):
+        def __init__(self, clock: Any) -> None:
+            super().__init__(clock)
+            self.nodes.periods = [Period(start, start + 2.5, 1.5)]
+
+    monkeypatch.setattr(state, "OverloadMonitor", Contended)
+    summary = play(
+        """
+        async with s.run(load, seconds=8.0) as run:
+            run.at(2.0, planc.crash(planc.nodes_of(store), seconds=2.0))
+        await s.expect(planc.availability() >= 0.99)
+        """
+    )
+    found = summary.expectations[-1]
+    assert (found.result.value, STARVED_ERRORS in found.data) == ("failed", is_marked)
