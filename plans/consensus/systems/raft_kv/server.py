@@ -18,7 +18,7 @@ from .core import Raft
 from .http import Handler, Peer, Request, Response, Server, json_response
 from .machine import Answer, Machine
 from .messages import Command
-from .state import Lost, Read, Timing
+from .state import Lost, Read, Role, Timing
 from .storage import Storage
 
 
@@ -74,6 +74,7 @@ class KvNode:
             planted=info.planted,
         )
         self.applied = 0
+        self._logged: tuple[Role, int, str | None] | None = None
         self._server = Server(self._handler(Api(self)))
         self._writes: dict[int, tuple[int, asyncio.Future[Answer]]] = {}
         self._reads: list[tuple[Read, asyncio.Future[None]]] = []
@@ -88,6 +89,7 @@ class KvNode:
         await self._server.listen(self.info.ip, self.info.ports["http"])
         try:
             self.raft.start(self.now())
+            self._log(f"listening on port {self.info.ports['http']}")
             self._settle()
             await self._failed
         finally:
@@ -155,10 +157,17 @@ class KvNode:
             if not self._failed.done():
                 self._failed.set_exception(error)
             raise
+        if self._logged != (state := (self.raft.role, self.raft.term, self.raft.leader)):
+            self._logged = role, term, leader = state
+            following = f", following {leader}" if leader and role is not Role.LEADER else ""
+            self._log(f"{role.value} in term {term}{following}")
         self._apply()
         self._answer_waiting()
         self._send()
         self._set_timer()
+
+    def _log(self, text: str) -> None:
+        print(f"{text} (last entry {self.raft.log.last_index})", flush=True)
 
     def _apply(self) -> None:
         log = self.raft.log
