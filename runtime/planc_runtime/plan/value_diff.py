@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import re
 import unicodedata
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping, Sequence, Set
@@ -16,7 +17,7 @@ from itertools import zip_longest
 from typing import Any
 
 from planc_runtime.interfaces.text_conversion import bytes_text
-from planc_runtime.plan.comparisons import STRICT
+from planc_runtime.plan.comparisons import STRICT, NodeTexts
 from planc_runtime.plan.compound_expr import Both, Call, Negate
 from planc_runtime.plan.expr import Binary, Expr, Field, Var, describe, value_of
 from planc_runtime.plan.nodeset import Each, NodeSet
@@ -46,6 +47,10 @@ def evidence_lines(condition: Expr, scope: Scope) -> Iterator[str]:
     if is_long or any("  " in line or not line.isascii() for line in lines):
         with contextlib.suppress(Missing):
             match condition:
+                case Binary(symbol="contains" | "matches" | "in") if is_long and (
+                    match := _match_in_text(condition, scope)
+                ):
+                    summary = match
                 case Binary(symbol=symbol) if symbol in STRICT:
                     summary = _diff_operands(condition, scope, is_long=is_long)
                 case Call(name="same", arguments=(listed,)):
@@ -62,6 +67,34 @@ def _look_alike(left: Any, right: Any) -> bool:
     """Return whether a difference is cut off, or is one that a page or a terminal does not show."""
     one, other = (unicodedata.normalize("NFKC", show(each)).split() for each in (left, right))
     return one == other and bool(_frozen(left) != _frozen(right))
+
+
+def _match_in_text(search: Binary, scope: Scope) -> str:
+    """Quote the line of a long text, such as a log, in which a search has succeeded, if it has."""
+    whole, part = (
+        (search.right, search.left) if search.symbol == "in" else (search.left, search.right)
+    )
+    texts, wanted = value_of(whole, scope), value_of(part, scope)
+    # The texts of several nodes all match, or none does, so the first stands for them.
+    text = texts[0] if isinstance(texts, NodeTexts) and texts else texts
+    if not (isinstance(text, str) and isinstance(wanted, str) and _any_long(text)):
+        return ""
+    pattern = wanted if search.symbol == "matches" else re.escape(wanted)
+    try:
+        if not re.search(pattern, text):
+            return ""
+    except re.error:
+        return ""
+    # The rest of a secret could no longer be recognized after the cut.
+    masked: str = SECRETS.redactor().data(text)
+    if (found := re.search(pattern, masked)) is None:
+        return ""
+    begin = masked.rfind("\n", 0, found.start()) + 1
+    start = max(begin, found.start() - _SHORT)
+    line = ("…" if start > begin else "") + masked[start:].partition("\n")[0]
+    number = masked.count("\n", 0, begin) + 1
+    name = describe(whole) if text is texts else f"{describe(whole)}[0]"
+    return f"line {number:,} of {name} was {show(line)}"
 
 
 def _diff_operands(compared: Binary, scope: Scope, *, is_long: bool) -> str | None:

@@ -28,6 +28,7 @@ from planc_runtime.results.time_use import TimeUse
 from planc_vocabulary.additions import Added, describe_added
 from planc_vocabulary.format_versions import SUMMARY
 from planc_vocabulary.implied_checks import NO_EXIT
+from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import LOST, Excused, ResultKind, Routine
 from planc_vocabulary.rolled_back import FLUSH, RolledBack, describe_changes
 from planc_vocabulary.scenario_runs import Run
@@ -504,7 +505,9 @@ class ScenarioSummary(Record):
         parts = [each.text for each in self.reach if not each.node or len(nodes) < 3]
         if len(nodes) >= 3:
             low, high = min(each.count for each in nodes), max(each.count for each in nodes)
-            parts.append(f"{low:,} to {high:,} answers from each of {len(nodes)} restarted nodes")
+            answers = plural(high, "answer") if low == high else f"{low:,} to {high:,} answers"
+            source = f"{answers} from each" if high else "no answer from any"
+            parts.append(f"{source} of {len(nodes)} restarted nodes")
         return "; ".join(parts)
 
     def added_line(self, *, routine: bool = True) -> str:

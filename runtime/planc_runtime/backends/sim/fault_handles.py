@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 
 from planc_runtime.backend_support import fault_effect_reports
@@ -11,6 +11,7 @@ from planc_runtime.backends.sim.network import Network
 from planc_runtime.backends.sim.network_link import Link
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.fault_rules import LinkRule, Ports
+from planc_vocabulary.phrases import join_words, plural
 
 
 class SimFaultHandle:
@@ -54,10 +55,7 @@ def impair_links(
     def undo() -> Evidence:
         network.remove_rule(links, rule, ports)
         counts = dict(_counts(links, ports) - before)
-        text = ", ".join(f"{count} {name}" for name, count in sorted(counts.items())) or (
-            "none affected"
-        )
-        healed = installed(f"{where} healed at {network.loop.now:.3f} s; packets: {text}", **counts)
+        healed = installed(f"{where} healed at {network.loop.now:.3f} s; {_fate(counts)}", **counts)
         effect = fault_effect_reports.link_effect(rule, where, {**counts, "reset": reset})
         return replace(healed, effect=effect)
 
@@ -86,6 +84,14 @@ def _counts(links: list[Link], ports: Ports | None) -> Counter[str]:
         for part in link.parts(ports):
             total.update(part.counts)
     return total
+
+
+def _fate(counts: Mapping[str, int]) -> str:
+    """Describe what happened to packets: "of 895 packets, 12 delayed and 3 dropped"."""
+    affected = [f"{count:,} {name}" for name, count in sorted(counts.items()) if name != "sent"]
+    return (
+        f"of {plural(counts.get('sent', 0), 'packet')}, {join_words(affected) or 'none affected'}"
+    )
 
 
 def _names(links: list[Link]) -> str:

@@ -92,6 +92,13 @@ def test_other_conditions_also_report_the_first_difference(play: Any) -> None:
     assert ", but status(n2)." in nodes
 
 
+def test_a_search_in_a_long_text_shows_the_line_that_matched(play: Any) -> None:
+    text = "banner\n" * 50 + "elected in term 7\nmore"
+    log = f"planc.let('out', {text!r})"
+    found = expected(play, f"planc.contains({log}, 'term')", f"planc.matches({log}, 'term [0-9]')")
+    assert found == ['line 51 of out was "elected in term 7"'] * 2
+
+
 @pytest.mark.parametrize("condition", ["{a} > {b}", "planc.contains({a}, {b})"])
 def test_any_comparison_shows_a_difference_that_is_cut_off(play: Any, condition: str) -> None:
     a, b = (f"planc.let('{name}', '{'-' * 300}{name}')" for name in "ab")
