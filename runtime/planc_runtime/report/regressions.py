@@ -24,10 +24,10 @@ _IN_A_ROW = 3
 
 
 def measure_trends(run: RunReport, trends: Mapping[str, Trend]) -> Iterator[MeasureTrend]:
-    """Yield the trend of each measure in this run that has a known better direction."""
+    """Yield the trend of each measure in this run that the gate `trend` judges."""
     for plan in run.current:
         for series in trends.get(plan.key, Trend()).series:
-            if series.figure.better and series.points:
+            if series.figure.is_gated and series.figure.better and series.points:
                 yield measure_trend(plan.key, series)
 
 

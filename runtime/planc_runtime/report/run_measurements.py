@@ -37,6 +37,8 @@ class MeasuredValue:
     """"lower" or "higher", if the better direction is known."""
     title: str = ""
     """The scenario's title."""
+    is_gated: bool = True
+    """Whether the gate `trend` judges it. Power describes the test, and has its own gate."""
 
 
 class Key(NamedTuple):
@@ -107,7 +109,9 @@ def _measured(summary: ScenarioSummary) -> Iterator[MeasuredValue]:
             )
         if power := power_of(data):
             text_of_power = f"power of {text.removeprefix('expect ')}"
-            yield MeasuredValue(name, text_of_power, "ratio", power.share, title=summary.title)
+            yield MeasuredValue(
+                name, text_of_power, "ratio", power.share, "higher", summary.title, is_gated=False
+            )
 
 
 def _expectation_data(summary: ScenarioSummary) -> Iterator[tuple[str, Mapping[str, Any]]]:
