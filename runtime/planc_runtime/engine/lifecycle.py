@@ -308,7 +308,7 @@ class Lifecycle:
         if self.recorder.has_failed:
             self.replica_survey().store(self.config.folder)
         if not verdict_only:
-            self.monitors.store(self.topology.nodes(), summary.faults)
+            self.monitors.store(self.topology.nodes(), summary)
 
     async def _clean_up(self) -> None:
         """Run `after scenario`. It follows the checks, which need the data that it removes."""

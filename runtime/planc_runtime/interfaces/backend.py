@@ -457,9 +457,12 @@ class TimestampsOutput(Protocol):
 class RecordsMessages(Protocol):
     """A world that records the messages between its nodes."""
 
-    def messages(self) -> Iterator[Mapping[str, Any]]:
-        """Yield the most recent messages in order, with the keys t, arrived (None if lost), from,
-        to, size and text.
+    def messages(self, focus: Sequence[Collection[float]] = ()) -> Iterator[Mapping[str, Any]]:
+        """Yield messages in order, with the keys t, arrived (None if lost), from, to, size and
+        text.
+
+        Of too many, it yields those nearest to some groups of times. A message that follows a gap
+        also has the key omitted, with the number of messages that are left out.
         """
 
 

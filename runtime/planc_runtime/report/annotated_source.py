@@ -19,8 +19,9 @@ SOURCE_FILE = "source.plan"
 NOT_REACHED = "not reached"
 WORST_FIRST = ("failed", "inconclusive", "xfailed", NOT_REACHED, "passed")
 _CLEAN_UP_STATES = {"done": "passed", "failed": "failed", "left out": NOT_REACHED}
-TRIGGERED_STATEMENT = re.compile(r"\s*(at|when|after|every)\b")
+_TRIGGERED_STATEMENT = re.compile(r"\s*(at|after|every)\b")
 """A statement that may never be triggered although its block ran to the end."""
+_BRANCH = re.compile(r"\s*when\b")
 ENDED = frozenset(
     {
         ScenarioVerdict.PASSED,
@@ -55,17 +56,25 @@ class Line:
     """The measurements and fault targets of the line."""
 
 
-def states(summary: ScenarioSummary, reached: Iterable[str]) -> dict[str, str]:
+def states(
+    summary: ScenarioSummary, reached: Iterable[str], source: Sequence[str]
+) -> dict[str, str]:
     """Return the state of each statement of a scenario, keyed by location such as
-    "first.plan:27".
+    "first.plan:27". A statement in a branch has none if no event shows that it was executed.
     """
     found: dict[str, str] = {}
-    seen = set(reached)
+    seen = {*reached, *(each.line for each in summary.clean_up if each.outcome != "left out")}
     missed = {each.line for each in summary.not_reached}
     last = max((line_number(line) for line in seen), default=0)
+    conditional: set[str] = set()
     for statement in summary.statements:
-        line = statement.line
-        done = line in seen or _passed_by(line, statement.text, last, summary)
+        line, block = statement.line, _block_of(statement.line, source)
+        if _TRIGGERED_STATEMENT.match(statement.text) or _BRANCH.match(statement.text):
+            conditional |= block - {line}
+        done = not seen.isdisjoint(block)
+        if not done and line in conditional:
+            continue
+        done = done or _passed_by(line, statement.text, last, summary)
         found[line] = "passed" if done and line not in missed else NOT_REACHED
     for omitted in summary.not_executed:
         found[omitted.line] = "inconclusive"
@@ -87,9 +96,17 @@ def states(summary: ScenarioSummary, reached: Iterable[str]) -> dict[str, str]:
     return worst([found, *({e.line: _CLEAN_UP_STATES[e.outcome]} for e in summary.clean_up)])
 
 
+def _block_of(line: str, source: Sequence[str]) -> set[str]:
+    """Return the location of a statement, with those of the block that it opens."""
+    name, first = line.rpartition(":")[0], line_number(line)
+    if not (0 < first <= len(source) and _nesting(source[first - 1]) > 0):
+        return {line}
+    return {f"{name}:{number}" for number in range(first, extent(source, first)[1] + 1)}
+
+
 def _passed_by(line: str, text: str, last: int, summary: ScenarioSummary) -> bool:
     """Return whether a statement without events was executed, because a later one was reached."""
-    if TRIGGERED_STATEMENT.match(text):
+    if _TRIGGERED_STATEMENT.match(text):
         return False
     return line_number(line) < last or (summary.verdict in ENDED and not summary.not_reached)
 
@@ -153,8 +170,13 @@ def extent(lines: Sequence[str], first: int) -> tuple[int, int]:
     """
     depth = 0
     for number in range(first, len(lines) + 1):
-        plain = "".join(p.text for p in pieces(lines[number - 1]) if p.kind in ("", "word"))
-        depth += plain.count("{") - plain.count("}")
+        depth += _nesting(lines[number - 1])
         if depth <= 0 and number > first:
             return first, number
     return first, len(lines)
+
+
+def _nesting(line: str) -> int:
+    """Return the number of blocks that a line opens, less those that it closes."""
+    plain = "".join(piece.text for piece in pieces(line) if piece.kind in ("", "word"))
+    return plain.count("{") - plain.count("}")

@@ -1,14 +1,14 @@
 """The diagram that opens a failure: the last right answer, the faults, and the first wrong one.
 
-It draws the account that the terminal prints. Each text has a limit of lines, so the three steps
-fit a window of 1280 by 720 pixels. Of a cycle of transactions, which has no such account, it shows
-the dependency that points furthest back in time.
+It draws the account that the terminal prints. The steps are in the order of time, so a fault that
+began before the first operation is drawn before it. Of a cycle of transactions, which has no such
+account, it shows the dependency that points furthest back in time.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any
 
@@ -70,18 +70,18 @@ def _account(story: Story, witness: Witness) -> list[Step]:
     if right := witness.last_right:
         note = f"{witness.call} at {witness.sent:.3f} s: {outcome}"
         first = Step(Role.ACKNOWLEDGED, "The last right answer", [right.text], _at(right.at), note)
-    faults = _faults(story.faults, story.other_faults, "; ".join(story.notes))
-    if unharmed := losses_without_fault(story):
-        faults = replace(faults, note="; ".join(filter(None, (unharmed, faults.note))))
+    began = right.at if right else witness.sent
+    unharmed = losses_without_fault(story)
+    steps = _among_faults(first, began, story.faults, story.other_faults, [unharmed, *story.notes])
     if absence := without_fault(story, witness):
         earlier = "".join(f" {each.text} at {each.start:.3f} s" for each in story.faults[-1:])
-        faults = Step(Role.NEUTRAL, "No fault was active", note=absence + earlier)
+        steps = [first, Step(Role.NEUTRAL, "No fault was active", note=absence + earlier)]
     found = story.found[:1] or [story.measured]
     replicas = ": ".join(text for _, text in replica_rows(witness))
     if witness.read_at is None:
-        return [first, faults, Step(Role.VIOLATION, "planc found this", found, note=replicas)]
+        return [*steps, Step(Role.VIOLATION, "planc found this", found, note=replicas)]
     last = Step(Role.VIOLATION, "The first wrong answer", found, _at(witness.read_at), replicas)
-    return [first, faults, last]
+    return [*steps, last]
 
 
 def _cycle(proof: Mapping[str, Any], faults: Sequence[FaultSummary]) -> list[Step]:
@@ -98,21 +98,33 @@ def _cycle(proof: Mapping[str, Any], faults: Sequence[FaultSummary]) -> list[Ste
     sender = f"{name}: client {first.get('process')}"
     reason = f"{second.get('label')}: {named(str(edge.get('text')), name)}"
     heading = "No order explains this transaction"
+    sent = Step(role, "A client sent this", [str(first.get("text"))], _at(first["start"]), sender)
     return [
-        Step(role, "A client sent this", [str(first.get("text"))], _at(first["start"]), sender),
-        _faults(fault_selection.for_story(active)),
+        *_among_faults(sent, first["start"], fault_selection.for_story(active)),
         Step(Role.VIOLATION, heading, [str(second.get("text"))], _at(second["start"]), reason),
     ]
 
 
-def _faults(faults: Sequence[StoryFault], others: int = 0, effect: str = "") -> Step:
+def _among_faults(
+    step: Step, at: float, faults: Sequence[StoryFault], others: int = 0, notes: Sequence[str] = ()
+) -> list[Step]:
+    """Put a step after the faults whose displayed start is earlier, and before the rest."""
+    earlier = [each for each in faults if round(each.start, 3) < round(at, 3)]
+    later = [each for each in faults if each not in earlier]
     if not faults:
-        return Step(Role.NEUTRAL, "No fault was active")
+        return [step, Step(Role.NEUTRAL, "No fault was active")]
+    if not later:
+        return [_faults(earlier, others, notes), step]
+    return [*([_faults(earlier)] if earlier else []), step, _faults(later, others, notes)]
+
+
+def _faults(faults: Sequence[StoryFault], others: int = 0, notes: Sequence[str] = ()) -> Step:
     shown = faults[:MAX_FAULTS]
     count = others + sum(each.count for each in faults)
     more = count - sum(each.count for each in shown)
     heading = f"planc injected {'a fault' if count == 1 else plural(count, 'fault')}"
-    note = f"and {more:,} more, in the table of faults" if more else effect
+    rest = f"and {more:,} more, in the table of faults" if more else ""
+    note = "; ".join(filter(None, (rest, *notes)))
     start, end = shown[0].start, shown[-1].end
     time = f"from {start:.3f} s on" if end is None else f"from {start:.3f} to {end:.3f} s"
     return Step(Role.FAULT, heading, [each.text for each in shown], time, note)

@@ -100,6 +100,7 @@ def render_trends(
         "trends",
         run=run,
         plans=drawn,
+        has_medians=any(curve.before is not None for *_, found in drawn for curve in found),
         error=store_error(trends),
         gates=_gates_line(gates, ""),
     )
@@ -202,8 +203,12 @@ def _environment() -> Environment:
     environment.globals["style"] = Markup(inline_assets.style())
     environment.globals["coverage_style"] = Markup(inline_assets.coverage_style())
     environment.globals["coverage_pages"] = RUN_COVERAGE
-    environment.globals["script"] = Markup(inline_assets.script())
+    environment.globals["script"] = Markup(inline_assets.script(inline_assets.SCRIPTS))
     environment.globals["usual"] = DEFAULT_SEVERITY
     environment.globals["drawn"] = MAX_TIMELINES
-    environment.globals["policy"] = inline_assets.policy()
+    environment.globals["policy"] = inline_assets.policy(inline_assets.SCRIPTS)
+    environment.globals["coverage_script"] = Markup(
+        inline_assets.script(inline_assets.COVERAGE_SCRIPTS)
+    )
+    environment.globals["coverage_policy"] = inline_assets.policy(inline_assets.COVERAGE_SCRIPTS)
     return environment

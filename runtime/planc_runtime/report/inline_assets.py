@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import Any
 
 SCRIPTS = (
+    "theme.js",
     "page.js",
     "data.js",
     "scale.js",
@@ -28,18 +29,20 @@ SCRIPTS = (
     "logs.js",
     "messages.js",
     "scenario.js",
+    "navigation.js",
     "main.js",
 )
 """The scripts in page order. Each may use only those before it."""
+COVERAGE_SCRIPTS = ("theme.js",)
 PICTURES = {".png": "png", ".jpg": "jpeg", ".jpeg": "jpeg", ".webp": "webp", ".gif": "gif"}
 """The image formats that are embedded in a page."""
 STYLES = ("page.css", "report.css", "timeline.css", "print.css")
 
 
 @cache
-def script() -> str:
-    """Return all scripts, concatenated in one private scope."""
-    parts = "\n".join(_asset(name) for name in SCRIPTS)
+def script(names: tuple[str, ...]) -> str:
+    """Return some scripts, concatenated in one private scope."""
+    parts = "\n".join(_asset(name) for name in names)
     return f'(() => {{\n"use strict";\n{parts}\n}})();'
 
 
@@ -54,9 +57,9 @@ def coverage_style() -> str:
 
 
 @cache
-def policy() -> str:
-    """Return the page's Content-Security-Policy."""
-    digest = base64.b64encode(hashlib.sha256(f"\n{script()}\n".encode()).digest()).decode()
+def policy(names: tuple[str, ...]) -> str:
+    """Return the Content-Security-Policy of a page with some scripts."""
+    digest = base64.b64encode(hashlib.sha256(f"\n{script(names)}\n".encode()).digest()).decode()
     return (
         f"default-src 'none'; script-src 'sha256-{digest}'; style-src 'unsafe-inline';"
         " img-src data:;"

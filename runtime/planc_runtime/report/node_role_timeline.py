@@ -173,7 +173,8 @@ def _segments(
             changes.append((at, "state", RESTARTING, "it may run before its start is reported"))
         elif event.get("kind") == "status":
             role = event.get("role") or ""
-            changes.append((at, "role", str(role), _fields(event.get("fields"))))
+            fields = _fields(event.get("fields"))
+            changes.append((at, "role", str(role), fields and f"status at {at:.3f} s: {fields}"))
     for fault in pauses:
         if node in fault.targets:
             changes.append((fault.start, "pause", PAUSED, fault.proof))

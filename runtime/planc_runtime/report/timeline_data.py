@@ -7,7 +7,7 @@ timeline.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -15,20 +15,18 @@ from planc_runtime.report import inline_assets
 from planc_runtime.report.flow_summary import flow_rows
 from planc_runtime.report.model import PlanReport, ScenarioReport
 from planc_runtime.report.node_logs import HEAD, TAIL, Log, read_logs
-from planc_runtime.report.node_messages import read_messages
 from planc_runtime.report.node_role_timeline import ScenarioEvents, class_of
 from planc_runtime.report.operation_columns import (
     LIMIT,
-    MICRO,
     Columns,
     bands,
     count_rows,
     encoded,
     read_columns,
 )
-from planc_runtime.results.failure_text import stories_of
-from planc_runtime.results.summary import ScenarioSummary
-from planc_vocabulary.result_kinds import ResultKind
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
+from planc_runtime.results.times_of_interest import failed_at, focus_of
+from planc_vocabulary.result_kinds import OFFENDERS
 
 PAGE = 200_000
 """The maximum number of individual operations on a page, shared by all its scenarios."""
@@ -36,6 +34,7 @@ LOGS = 4 * 1024 * 1024
 """The maximum number of log bytes on a page, before compression."""
 MIN_OPERATIONS = 1_000
 HISTORY = "history.jsonl"
+MESSAGES = "messages.jsonl"
 MAX_TIMELINES = 60
 """The maximum number of timelines on a page, because a browser could not open a thousand. Scenarios
 that did not pass have priority. The others keep their tables and their files.
@@ -75,13 +74,17 @@ def timeline_data(
     """Return the packed data of one scenario's timeline."""
     columns = read_columns(scenario.folder / HISTORY)
     limit = max(MIN_OPERATIONS, int(shares.operations * min(len(columns), LIMIT)))
-    failed_at = _failed_at(scenario.summary, scenario_events.length)
-    logs = read_logs(scenario.folder, scenario.summary.logs, shares.logs, failed_at)
-    data = _data(scenario.summary, scenario_events, columns, limit, logs)
-    data["failed_at"] = failed_at
-    around = _around(scenario.summary, scenario_events, columns)
-    if messages := read_messages(scenario.folder, around, 1 / len(shares.drawn)):
-        data |= {"messages": messages, "around": around[0] if around else 0.0}
+    summary, length = scenario.summary, scenario_events.length
+    failure = failed_at(summary, length)
+    logs = read_logs(scenario.folder, summary.logs, shares.logs, failure)
+    data = _data(summary, scenario_events, columns, limit, logs)
+    data["failed_at"] = failure
+    if (scenario.folder / MESSAGES).is_file():
+        # Imported late, because only a simulation of several nodes has messages.
+        from planc_runtime.report.node_messages import read_messages
+
+        focus, share = focus_of(summary, length), 1 / len(shares.drawn)
+        data["messages"] = read_messages(scenario.folder / MESSAGES, focus, share)
     return inline_assets.packed(data)
 
 
@@ -93,7 +96,7 @@ def _data(
     logs: Sequence[Log],
 ) -> dict[str, Any]:
     """Return the data that the timeline script draws, as JSON values."""
-    evidence, culprits = _evidence(summary)
+    marks, culprits = _marks(summary)
     return {
         "length": scenario_events.length,
         "unit": "virtual s" if summary.backend == "sim" else "seconds",
@@ -116,10 +119,10 @@ def _data(
             {"at": m.at, "kind": m.kind, "text": m.text, "line": m.line}
             for m in scenario_events.moments
         ],
-        "operations": encoded(columns, evidence, limit),
+        "operations": encoded(columns, marks, limit),
         "bands": bands(columns, scenario_events.length),
         "flows": flow_rows(columns),
-        "evidence": sorted(evidence),
+        "marks": sorted(marks.items()),
         "culprits": sorted(culprits),
         "logs": [
             {
@@ -133,49 +136,35 @@ def _data(
     }
 
 
-def _failed_at(summary: ScenarioSummary, length: float) -> float | None:
-    """Return when the first failure of the timeline's run showed, or None if it has none."""
-    reported = next((each for each in stories_of(summary) if each.rounds[0].run is None), None)
-    if reported is None:
-        return None
-    # A run that passes does not pay for this import.
-    from planc_runtime.results.story_builder import period_of
-
-    failure, witness = reported.rounds[0], reported.story.witness
-    if witness and failure.kind is not ResultKind.UNEXPECTED_EXIT:
-        return witness.read_at or (witness.wrong_at if witness.wrong_at < length else witness.sent)
-    if period := period_of(failure):
-        return period[0]
-    return length if failure.at is None else failure.at
+def _marks(summary: ScenarioSummary) -> tuple[dict[int, list[str]], set[int]]:
+    """Return why each marked operation is marked, by its index, and the indices of the culprits."""
+    reasons: dict[int, list[str]] = {}
+    culprits = set()
+    # The results of a scenario's other run refer to another history.
+    for result in (each for each in summary.expectations if each.run is None):
+        for index, role, is_culprit in _cited_operations(result):
+            reasons.setdefault(index, []).append(f"{role} ({result.line}: {result.text})")
+            if is_culprit:
+                culprits.add(index)
+    return {index: list(dict.fromkeys(texts)) for index, texts in reasons.items()}, culprits
 
 
-def _around(
-    summary: ScenarioSummary, scenario_events: ScenarioEvents, columns: Columns
-) -> list[float]:
-    """Return the times of interest in order of priority: counterexample operations, faults,
-    failures.
-    """
-    evidence, culprits = _evidence(summary)
-    due = {index: at / MICRO for index, at in zip(columns.index, columns.due, strict=True)
-           if index in evidence}  # fmt: skip
-    found = [due[index] for index in sorted(culprits) if index in due]
-    found += [due[index] for index in sorted(evidence - culprits) if index in due]
-    found += [fault.start for fault in summary.faults]
-    return found + [moment.at for moment in scenario_events.moments if moment.kind == "failed"]
-
-
-def _evidence(summary: ScenarioSummary) -> tuple[set[int], set[int]]:
-    """Return the indices of all operations in counterexamples, and those of the culprits."""
-    all_of, culprits = set(), set()
-    for expectation in summary.expectations:
-        data = expectation.data.get("evidence")
-        if isinstance(data, dict):
-            for operation in data.get("operations", ()):
-                if isinstance(operation.get("id"), int):
-                    all_of.add(operation["id"])
-                    if operation.get("culprit"):
-                        culprits.add(operation["id"])
-    return all_of, culprits
+def _cited_operations(result: ExpectationSummary) -> Iterator[tuple[int, str, bool]]:
+    """Yield the index of each operation in a result, its role, and whether it is a culprit."""
+    for index in result.data.get(OFFENDERS, ()):
+        yield index, "breaks the limit", True
+    proof = result.data.get("evidence")
+    if not isinstance(proof, dict):
+        return
+    for operation in proof.get("operations", ()):
+        if not isinstance(index := operation.get("id"), int):
+            continue
+        if operation.get("culprit"):
+            yield index, operation.get("mark") or proof.get("mark") or "impossible", True
+        elif index == proof.get("against"):
+            yield index, "contradicts the operation with ✗", False
+        else:
+            yield index, "part of the counterexample", False
 
 
 def _alternative(summary: ScenarioSummary, scenario_events: ScenarioEvents, operations: int) -> str:

@@ -205,7 +205,8 @@ def _scenario(
 ) -> ScenarioView:
     summary, folder = scenario.summary, scenario.folder
     scenario_events = read_events(folder, summary)
-    states = annotated_source.states(summary, scenario_events.reached)
+    source = annotated_source.read_source(folder)
+    states = annotated_source.states(summary, scenario_events.reached, source)
     virtual = summary.backend == "sim" and summary.duration > 0
     conflict, stories = _conflict(summary), stories_of(summary)
     drawn = conflict.expectation if conflict else None
@@ -230,7 +231,7 @@ def _scenario(
         ],
         charts=_charts(summary, scenario_events.length),
         faults=[_fault_row(fault, scenario_events) for fault in summary.faults],
-        source=_excerpt(folder, summary, states),
+        source=_excerpt(source, summary, states),
         states=states,
         packed=timeline_data(scenario, scenario_events, shares)
         if scenario.name in shares.drawn
@@ -308,10 +309,9 @@ def _notes(summaries: Sequence[ScenarioSummary]) -> dict[str, list[str]]:
 
 
 def _excerpt(
-    folder: Path, summary: ScenarioSummary, states: Mapping[str, str]
+    lines: Sequence[str], summary: ScenarioSummary, states: Mapping[str, str]
 ) -> Sequence[annotated_source.Line]:
     """Return the scenario's own lines of the plan."""
-    lines = annotated_source.read_source(folder)
     first = line_number(summary.line)
     if not lines or not 0 < first <= len(lines):
         return ()

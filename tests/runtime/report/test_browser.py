@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
@@ -16,9 +17,13 @@ from typing import Any
 import pytest
 from tests.runtime.report.conflicts import CASES, Case, early, failure, fault, late
 from tests.runtime.report.conftest import failed, summary
+from tests.runtime.report.test_code_coverage import NODE, run_measured
 
 from planc_runtime.report import assemble
+from planc_runtime.report.regressions import MIN_RUNS
+from planc_runtime.report.trend_store import RECENT
 from planc_runtime.results.summary import ExpectationSummary, NodeSummary
+from planc_vocabulary.rolled_back import FileChange, RolledBack
 from support import launch
 
 sync_api = pytest.importorskip("playwright.sync_api", reason="pip install planc[test]")
@@ -30,6 +35,21 @@ MANY = 100_000
 SCREEN = {"width": 1280, "height": 720}
 OURS = ("COVERAGE_", "COV_", "PYTEST_CURRENT_", "PYTEST_XDIST_", "PLANC_")
 """The variables that the test suite sets for its own subprocesses must not reach this run."""
+STARTER = ROOT / "compiler/planc/optional/cli/starter"
+TIMED = """
+plan "The register is fast"
+use "systems/register.plan"
+cluster registers { nodes 1 of register }
+workload traffic on registers {
+  client kv
+  rate 20/s
+  mix read 100%
+}
+scenario "reads are fast" {
+  run traffic for 1s
+  expect p50 latency < 1s
+}
+"""
 
 pytestmark = [
     pytest.mark.system,
@@ -38,6 +58,10 @@ pytestmark = [
         reason="there is no Chromium: apt-get install chromium",
     ),
 ]
+
+
+def environment() -> dict[str, str]:
+    return {name: text for name, text in os.environ.items() if not name.startswith(OURS)}
 
 
 @pytest.fixture(scope="module")
@@ -56,7 +80,7 @@ def found(tmp_path_factory: pytest.TempPathFactory) -> Path:
         "--plant",
         "stale_read",
         cwd=project,
-        env={name: text for name, text in os.environ.items() if not name.startswith(OURS)},
+        env=environment(),
     )
     assert done.returncode == 1, done.stdout + done.stderr
     return project / "reports/everything/index.html"
@@ -203,8 +227,8 @@ def first_screen(page: Any, path: Path) -> list[str]:
 
 
 def test_the_first_screen_of_a_real_run_shows_the_conflict(page: Any, found: Path) -> None:
-    right, *_, wrong = first_screen(page, found)
-    assert right.startswith("client ")
+    *earlier, wrong = first_screen(page, found)
+    assert any(each.startswith("client ") for each in earlier)
     assert wrong.endswith("the first wrong answer")
 
 
@@ -332,11 +356,162 @@ def test_logs_scroll_to_the_clicked_time(page: Any, tmp_path: Path) -> None:
     chosen = lines.locator(".current .at").text_content()
     page.keyboard.press("ArrowDown")
     settle(page)
-    assert float(lines.locator(".current .at").text_content()) > float(chosen)
+    assert lines.locator(".current.on .at").text_content() == chosen
     pinned = plot.locator(".pin").evaluate("line => line.style.left")
-    page.keyboard.press("Enter")
+    page.keyboard.press("ArrowDown")
     settle(page)
+    assert float(lines.locator(".current .at").text_content()) > float(chosen)
     assert plot.locator(".pin").evaluate("line => line.style.left") != pinned
+
+
+def pinned_time(page: Any) -> float:
+    return float(re.search(r"[\d.]+", page.locator(".inspector h4").first.inner_text())[0])
+
+
+def test_a_line_that_a_node_logged_leads_to_its_time_in_every_view(page: Any, found: Path) -> None:
+    plot = open_page(page, found)
+    logs, inspector = page.locator(".logs"), page.locator(".inspector")
+    logs.get_by_role("searchbox").fill("leader in term 2")
+    (line,) = logs.locator(".line").all()
+    at, node, text = line.locator("span").all_text_contents()
+    assert text in next(found.parent.glob(f"scenarios/*/logs/{node}.log")).read_text().splitlines()
+
+    line.click()
+    logs.get_by_role("searchbox").fill("")
+
+    assert pinned_time(page) == float(at)
+    assert (
+        f"{node}\nleader" in inspector.inner_text()
+        or f"{node}\ncandidate" in inspector.inner_text()
+    )
+    assert plot.locator(".pin").is_visible()
+    sync_api.expect(logs.locator(".current.on .text")).to_have_text(text)
+    after = page.locator(".message:not(.before) .at").first.text_content()
+    assert float(after) == pytest.approx(float(at), abs=0.01)
+
+    logs.locator(".current").click()
+    page.keyboard.press("Escape")
+    assert inspector.locator(".row").count() == logs.locator(".current").count() == 0
+    assert not plot.locator(".pin").is_visible()
+
+
+def test_the_keys_go_on_from_a_fault_that_was_clicked(page: Any, found: Path) -> None:
+    page.set_viewport_size({"width": 1280, "height": 800})
+    plot = open_page(page, found)
+    failed_at = pinned_time(page)
+    fault_row = page.locator("tr[data-fault]", has_text="crash")
+    start = float(fault_row.locator("[data-label=from]").inner_text().split()[0])
+
+    fault_row.click()
+
+    assert pinned_time(page) == start
+    sync_api.expect(page.locator(".logs .current")).to_be_in_viewport(ratio=0.3)
+    ticks = plot.locator(".tick").all_text_contents()
+    for _ in range(5):
+        page.keyboard.press("+")
+    assert plot.locator(".tick").all_text_contents() != ticks
+    assert plot.locator(".pin").is_visible()
+    page.get_by_role("button", name="zoom in").dispatch_event("click")
+    assert plot.locator(".pin").is_visible()
+    page.get_by_role("button", name="zoom out").focus()
+    page.keyboard.press("p")
+    assert failed_at < pinned_time(page) < start
+    page.locator("tr[data-fault]").first.click()
+    page.keyboard.press("n")
+    assert pinned_time(page) < failed_at
+    assert "outcome" in page.locator(".inspector").inner_text()
+
+
+def test_a_page_opens_at_the_failure_and_says_why_it_is_marked(page: Any, found: Path) -> None:
+    open_page(page, found)
+    wrong = page.locator(".is-violation .time").inner_text()
+    assert wrong == f"at {pinned_time(page):.3f} s"
+    why = page.locator(".inspector .marked").inner_text()
+    assert re.search(r"impossible \(everything.plan:\d+: expect history is linearizable\)", why)
+    after = page.locator(".message:not(.before) .at").first.text_content()
+    assert float(after) == pytest.approx(pinned_time(page), abs=0.1)
+
+
+def test_a_failed_check_is_not_hidden_by_one_that_passed(page: Any, tmp_path: Path) -> None:
+    scenario = summary(**failed())
+    folder = tmp_path / scenario.plan / "scenarios" / scenario.test
+    scenario.write(folder)
+    events = (
+        {"kind": "expectation", "t": scenario.duration, "result": e} for e in ("failed", "passed")
+    )
+    (folder / "events.jsonl").write_text("\n".join(map(json.dumps, events)))
+    assemble(tmp_path)
+    page.goto((tmp_path / scenario.plan / "index.html").as_uri())
+
+    assert page.locator("path.moment").last.get_attribute("class") == "moment failed"
+    label, grid = page.locator("text.moment").bounding_box(), page.locator(".lanes").bounding_box()
+    assert label["x"] + label["width"] < grid["x"] + grid["width"] - 14
+
+
+def test_a_list_in_the_row_of_a_fault_opens_in_place(page: Any, tmp_path: Path) -> None:
+    cut = fault("lose unsynced writes of n1", 5.0)
+    cut.rolled_back = [RolledBack("values.json", FileChange.CREATED)]
+    scenario = summary(**failed(faults=[cut]))
+    scenario.write(tmp_path / scenario.plan / "scenarios" / scenario.test)
+    assemble(tmp_path)
+    page.goto((tmp_path / scenario.plan / "index.html").as_uri())
+    heading, before = page.get_by_text("every change that was rolled back"), pinned_time(page)
+
+    heading.press("Enter")
+    assert page.locator("tr details[open]").count() == 1
+    heading.click()
+
+    assert page.locator("tr details[open]").count() == 0
+    assert pinned_time(page) == before != cut.start
+
+
+def test_back_returns_to_the_same_place(page: Any, tmp_path: Path) -> None:
+    for name in "abcd":
+        scenario = summary(test=f"test_{name}", title=f"scenario {name}", faults=failed()["faults"])
+        scenario.write(tmp_path / scenario.plan / "scenarios" / scenario.test)
+    assemble(tmp_path)
+    page.goto((tmp_path / scenario.plan / "index.html").as_uri())
+    third = page.locator("#test_c")
+
+    third.get_by_role("link", name="scenario c").click()
+    assert page.url.endswith("#test_c")
+    sync_api.expect(third.locator(".plot")).to_be_visible()
+    third.locator("summary .right").click()
+    page.locator("nav").get_by_text("scenario c").click()
+    sync_api.expect(third.locator(".plot")).to_be_in_viewport()
+    page.locator("#test_d summary .right").click()
+    assert page.url.endswith("#test_d")
+
+    page.locator("#test_d .plot").click()
+    selected = page.locator("#test_d .inspector").inner_text()
+    top = page.evaluate("scrollY")
+    page.locator("a.brand").dispatch_event("click")
+    page.wait_for_url((tmp_path / "index.html").as_uri())
+    page.go_back()
+
+    sync_api.expect(page.locator("#test_d .inspector")).to_have_text(selected, use_inner_text=True)
+    assert third.get_attribute("open") is not None
+    assert page.evaluate("scrollY") == top > 0
+
+
+def test_a_service_that_became_slower_is_marked_in_the_trends(page: Any, tmp_path: Path) -> None:
+    shutil.copytree(STARTER, tmp_path, dirs_exist_ok=True)
+    (tmp_path / "plans/first.plan").write_text(TIMED)
+    service = tmp_path / "plans/systems/register.py"
+    for number in range(MIN_RUNS):
+        if number == MIN_RUNS - RECENT:
+            slow = "await asyncio.sleep(0.02)\n                text = json"
+            service.write_text(service.read_text().replace("text = json", slow))
+        done = launch.planc("run", "--seed", "1", cwd=tmp_path, env=environment())
+        assert done.returncode == 0, done.stdout + done.stderr
+
+    page.goto((tmp_path / "reports/index.html").as_uri())
+    page.get_by_role("link", name="trends").click()
+
+    chart = page.locator("figure", has_text="p50 latency")
+    assert chart.locator(".badge").inner_text() == "worse"
+    assert chart.locator("line.before").count() == 1
+    assert "times the earlier ones" in chart.inner_text()
 
 
 def test_replicas_with_long_names_have_distinct_labels(page: Any, tmp_path: Path) -> None:
@@ -387,6 +562,26 @@ def test_the_page_fits_a_phone_screen(page: Any, found: Path) -> None:
     assert page.evaluate("document.documentElement.scrollWidth") <= 390
 
 
+def test_all_pages_fit_a_phone_screen_and_share_the_theme(page: Any, tmp_path: Path) -> None:
+    node = tmp_path / f"{'a_long_name_' * 6}.py"
+    node.write_text(NODE)
+    scenario, reports = summary(**failed()), tmp_path / "reports"
+    scenario.write(folder := reports / scenario.plan / "scenarios" / scenario.test)
+    run_measured(folder, node, "greet")
+    assemble(reports)
+    page.set_viewport_size({"width": 390, "height": 844})
+    page.goto((reports / "index.html").as_uri())
+    for _ in ("light", "dark"):
+        page.locator("[data-theme-button]").click()
+
+    pages = [reports / "index.html", reports / "trends.html", *reports.glob("_coverage/*.html")]
+    assert len(pages) == 4
+    for path in pages:
+        page.goto(path.as_uri())
+        assert page.evaluate("document.documentElement.scrollWidth") <= 390, path
+        assert page.locator("html").get_attribute("data-theme") == "dark", path
+
+
 def test_printing_uses_the_light_theme(page: Any, found: Path, tmp_path: Path) -> None:
     page.emulate_media(color_scheme="dark")
     open_page(page, found)
@@ -398,7 +593,7 @@ def test_printing_uses_the_light_theme(page: Any, found: Path, tmp_path: Path) -
              };
            })"""
     )
-    page.locator("details[open] summary").first.click()
+    page.locator("details[open] summary .right").first.click()
     printed = page.pdf(print_background=True)
     assert printed.startswith(b"%PDF")
     assert len(printed) > 20_000

@@ -1,4 +1,4 @@
-"""The three steps that open a failure name the operations that really conflict."""
+"""The steps that open a failure name the operations that really conflict."""
 
 from __future__ import annotations
 
@@ -65,3 +65,23 @@ def test_a_fault_that_had_ended_is_not_blamed() -> None:
 
     assert faults.heading == "No fault was active"
     assert faults.note.endswith("the last one before was: crash n1 at -1.000 s")
+
+
+def test_a_fault_that_began_before_the_write_is_drawn_before_it() -> None:
+    partition = fault("partition n1 | n2", 0.5)
+
+    found = steps(
+        failure(
+            Case("linearizable", [early("write", "x", 7), late("read", "x")], "", ""),
+            partition,
+            CRASH,
+        )
+    )
+
+    assert [step.role for step in found] == [
+        Role.FAULT,
+        Role.ACKNOWLEDGED,
+        Role.FAULT,
+        Role.VIOLATION,
+    ]
+    assert (found[0].lines, found[2].lines) == ([partition.name], [CRASH.name])

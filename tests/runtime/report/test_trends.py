@@ -64,8 +64,8 @@ def test_what_is_no_longer_expected_is_not_shown(leave: Leave, reports: Path) ->
     assert text == ["p99 latency < 2s"]
 
 
-def test_power_has_its_own_trend_line(leave: Leave, reports: Path) -> None:
-    for noticed in (50, 40):
+def test_a_fall_in_power_is_marked_as_worse(leave: Leave, reports: Path) -> None:
+    for number, noticed in enumerate((50, 49, 50, 50, 41, 40, 39, 41, 40)):
         begin_run(reports, ["consensus/first"])
         expectation = {
             "line": "first.plan:34",
@@ -73,12 +73,15 @@ def test_power_has_its_own_trend_line(leave: Leave, reports: Path) -> None:
             "result": "passed",
             "data": {"power": {"kinds": {"stale reads": [noticed, 50]}}},
         }
-        leave(seed=noticed, expectations=[expectation])
+        leave(seed=number, expectations=[expectation])
         assemble(reports)
     document = html.parse(str(reports / "index.html"))
     [line] = document.xpath("//div[@class='series']/div")
     assert line.xpath("string(span[@class='text'])") == "power of history is linearizable"
     assert line.xpath("string(span[@class='last'])") == "80.00 %"
+    page = html.parse(str(reports / "trends.html"))
+    assert page.xpath("string(//figure/figcaption/span)") == "worse"
+    assert json.loads((reports / "summary.json").read_text())["trends"] == [], "no gate judges it"
 
 
 @pytest.mark.parametrize("content", [b"", b"not a database", None])
@@ -123,6 +126,7 @@ def test_too_few_runs_give_no_comparison(leave: Leave, reports: Path) -> None:
     assert courses(leave, reports, [0.1, 0.2, 0.3])["interval"] is None
     page = html.parse(str(reports / "trends.html"))
     assert "a comparison needs 9 runs, and there are 3" in page.xpath("string(//figure)")
+    assert "dashed line" not in page.xpath("string(//main)")
 
 
 def test_each_value_that_a_search_tried_has_its_own_trend(leave: Leave, reports: Path) -> None:

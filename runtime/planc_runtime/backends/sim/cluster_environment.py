@@ -6,7 +6,7 @@ import contextvars
 import os
 import random
 import sys
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from planc_host.atomic_files import discard
@@ -80,8 +80,8 @@ class SimWorld(FaultMixin, WatchedWorld):
         if self.incarnations and native_sockets.real_sockets() - self.real_sockets:
             self.loop.refused.append(native_sockets.refusal(node))
 
-    def messages(self) -> Iterator[Mapping[str, Any]]:
-        return self.network.messages.rows()
+    def messages(self, focus: Sequence[Collection[float]] = ()) -> Iterator[Mapping[str, Any]]:
+        return self.network.messages.rows(focus)
 
     def calls(self) -> list[tuple[str, str]]:
         """See `ObservesCalls`."""

@@ -1,24 +1,33 @@
-"""Bounded log of the most recent network messages between simulated nodes.
+"""Bounded log of the network messages between simulated nodes.
 
 A message is a datagram, or the data that a program writes to one connection at one instant. Traffic
 of clients and of the observer is omitted; the history records client requests.
 
 Segments that a partition stalls are logged as lost, and logged again when they are retransmitted.
+
+Only the end of a run tells which messages matter, because a check of the history can find a failure
+long after it happened. Until then, the earlier messages are held in compressed blocks.
 """
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Collection, Iterator
-from dataclasses import dataclass
+import pickle
+import zlib
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, fields
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.network_link import Link
+    from planc_runtime.interfaces.message_selection import Focus
 
 MAX_MESSAGES = 10_000
-"""Maximum number of messages that are kept per scenario."""
+"""Maximum number of messages that are stored per scenario."""
+MAX_HELD_BYTES = 32 * 1024 * 1024
+"""Maximum size of the compressed blocks. The earliest stay, because the first failure matters."""
+_BLOCK = 250
+"""Number of messages that are compressed, and later stored or left out, together."""
 _MAX_PREFIX = 512
 """Number of leading bytes that are kept of each message."""
 
@@ -54,12 +63,35 @@ class Message:
         }
 
 
+_FIELDS = attrgetter(*(each.name for each in fields(Message)))
+_SENT = attrgetter("sent")
+
+
+@dataclass(frozen=True, slots=True)
+class _Block:
+    first: int
+    """The number of messages before it."""
+    start: float
+    packed: bytes
+
+    @classmethod
+    def of(cls, first: int, messages: Sequence[Message]) -> _Block:
+        packed = zlib.compress(pickle.dumps(list(map(_FIELDS, messages))), 1)
+        return cls(first, min(map(_SENT, messages)), packed)
+
+    def messages(self) -> list[Message]:
+        return [Message(*each) for each in pickle.loads(zlib.decompress(self.packed))]
+
+
 class MessageLog:
     def __init__(self) -> None:
         self.nodes: set[str] = set()
         """The hosts between which messages are logged."""
         self.total = 0
-        self._messages: deque[Message] = deque(maxlen=MAX_MESSAGES)
+        self._messages: list[Message] = []
+        """The latest messages, which can still grow or be lost."""
+        self._earlier: list[_Block] = []
+        self._held_bytes = 0
 
     def between_nodes(self, link: Link) -> bool:
         """Return whether a link's traffic is logged. A node's loopback traffic is not."""
@@ -75,7 +107,16 @@ class MessageLog:
         )
         self._messages.append(found)
         self.total += 1
+        if self.total % _BLOCK == 0 and self.total > MAX_MESSAGES:
+            self._compress_oldest()
         return found
+
+    def _compress_oldest(self) -> None:
+        if self._held_bytes < MAX_HELD_BYTES:
+            block = _Block.of(self.total - len(self._messages), self._messages[:_BLOCK])
+            self._earlier.append(block)
+            self._held_bytes += len(block.packed)
+        del self._messages[:_BLOCK]
 
     def cut_off(self, links: Collection[tuple[str, str]], now: float) -> None:
         """Mark the messages that are in flight on these links as lost."""
@@ -88,7 +129,29 @@ class MessageLog:
         """Return the messages that were sent at or after a time. Any thread may call this."""
         return [message for message in list(self._messages) if message.sent >= time]
 
-    def rows(self) -> Iterator[dict[str, Any]]:
-        """Yield the messages in the order in which they were sent."""
-        for message in sorted(self._messages, key=attrgetter("sent")):
-            yield message.as_json()
+    def rows(self, focus: Focus) -> Iterator[dict[str, Any]]:
+        """See `RecordsMessages`."""
+        kept: list[Message] = []
+        omitted: dict[int, int] = {}
+        end = 0
+        for block in self._blocks_near(focus):
+            messages = sorted(block.messages(), key=_SENT)
+            if block.first > end:
+                omitted[id(messages[0])] = block.first - end
+            end = block.first + len(messages)
+            kept += messages
+        for message in sorted(kept, key=_SENT):
+            gap = {"omitted": omitted[id(message)]} if id(message) in omitted else {}
+            yield message.as_json() | gap
+
+    def _blocks_near(self, focus: Focus) -> list[_Block]:
+        latest, first = self._messages, self.total - len(self._messages)
+        starts = range(0, len(latest), _BLOCK)
+        blocks = self._earlier + [_Block.of(first + at, latest[at : at + _BLOCK]) for at in starts]
+        if self.total <= MAX_MESSAGES:
+            return blocks
+        from planc_runtime.interfaces.message_selection import nearest
+
+        # The last block always stays, because a gap is noted in the message that follows it.
+        places = nearest([each.start for each in blocks[:-1]], focus, MAX_MESSAGES // _BLOCK - 1)
+        return [*(blocks[at] for at in places), blocks[-1]]

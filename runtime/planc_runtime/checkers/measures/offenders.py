@@ -16,10 +16,12 @@ from planc_runtime.checkers.witnesses import call_text, outcome_text
 from planc_runtime.history import Intervals, Operation, Verdict
 from planc_runtime.interfaces.exchange import EXAMPLES, Exchange
 from planc_vocabulary.measures import MEASURES_BY_LABEL
-from planc_vocabulary.result_kinds import PERIOD
+from planc_vocabulary.result_kinds import OFFENDERS, PERIOD
 
 Samples = Callable[[Sequence[Operation]], list[Exchange]]
 """Returns a sample of each kind of error that some operations got."""
+_MAX_MARKED = 20
+"""More marks would hide the timeline behind them."""
 _SAME_TIME = 0.01
 """A client samples an error just before the load records the end of its operation."""
 
@@ -58,6 +60,7 @@ def with_served(verdict: Verdict, offenders: Sequence[Operation]) -> Verdict:
     listed = truncate_evidence([describe(each) for each in offenders]) if offenders[1:] else []
     further = verdict.evidence[1:]
     data = verdict.data | {PERIOD: [first.invoked, last.completed or last.invoked]}
+    data[OFFENDERS] = [each.index for each in offenders[:_MAX_MARKED]]
     evidence = [*verdict.evidence, *listed]
     return replace(verdict, examples=[example], evidence=evidence, further=further, data=data)
 

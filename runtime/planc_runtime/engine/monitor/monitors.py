@@ -10,7 +10,6 @@ from dataclasses import dataclass
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.merged_log import LINE_TIMES, write_merged_log
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
-from planc_runtime.engine.monitor.network_message_log_writer import write_messages
 from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -23,7 +22,7 @@ from planc_runtime.interfaces.backend import (
     World,
 )
 from planc_runtime.interfaces.external_nodes import HasOtherLogs
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.summary import ScenarioSummary
 
 
 @dataclass(eq=False, repr=False)
@@ -56,11 +55,16 @@ class Monitors:
             # Virtual time stops while planc works, so only real time can be overloaded.
             self.overload.begin(self.world)
 
-    def store(self, nodes: Sequence[ClusterNode], faults: Sequence[FaultSummary]) -> None:
+    def store(self, nodes: Sequence[ClusterNode], summary: ScenarioSummary) -> None:
         self.scraper.store()
         names = {node.machine: node.display_name for node in nodes}
-        if isinstance(self.world, RecordsMessages):
-            write_messages(self.config.folder, self.world.messages(), names)
+        if isinstance(self.world, RecordsMessages) and len(names) > 1:
+            # Imported late, because a single node has no messages.
+            from planc_runtime.engine.monitor.network_message_log_writer import write_messages
+            from planc_runtime.results.times_of_interest import focus_of
+
+            messages = self.world.messages(focus_of(summary, self.world.now()))
+            write_messages(self.config.folder, messages, names)
         if self._line_times is not None:
             self._line_times.close()
         else:
@@ -71,7 +75,7 @@ class Monitors:
                 for size, time in log.sizes:
                     self.log_timestamps.grew(log.path.name, size, time)
         with writing(self.config.folder):
-            write_merged_log(self.config.folder, faults, names)
+            write_merged_log(self.config.folder, summary.faults, names)
 
     async def close(self) -> None:
         await self.gauges.close()

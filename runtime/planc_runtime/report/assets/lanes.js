@@ -9,6 +9,11 @@ const NAME_LETTER = 8;
 const NAME_MARGIN = 16;
 const VERSION_COLOURS = 4;
 const FAMILIES = ["process", "network", "clock", "disk", "resource", "honesty"];
+const GRAVITY = ["step", "passed", "xfailed", "mark", "inconclusive", "failed"];
+
+function gravity(moment) {
+  return GRAVITY.indexOf(moment.kind);
+}
 
 // A label that does not fit loses the words before its nodes first. The colour still tells its kind.
 function shortenFault(text, nodes, pixels) {
@@ -106,23 +111,28 @@ class Lanes {
     ]);
   }
 
+  // A graver mark is drawn over the others, and its label gets room first.
   steps(view) {
-    const found = [];
-    let free = -Infinity;
-    for (const moment of this.data.moments) {
-      const x = view.x(moment.at);
-      if (x < view.left - 2 || x > view.left + view.width + 2) continue;
-      if (moment.kind === "workload") continue;
-      const kind = moment.kind === "passed" ? "passed" : moment.kind;
-      found.push(svg("path", { d: `M${x},${AXIS + 2} v14`, class: `moment ${kind}` }));
-      const bold = kind === "failed" || kind === "mark" || kind === "inconclusive";
-      if (bold && x >= free) {
-        const words = shorten(kind === "mark" ? moment.text : kind, 130);
-        found.push(svg("text", { x: x + 4, y: AXIS + 13, class: `moment ${kind}` }, words));
-        free = x + words.length * 6.3 + 12;
-      }
+    const right = view.left + view.width;
+    const shown = this.data.moments
+      .map((moment) => ({ ...moment, x: view.x(moment.at) }))
+      .filter(({ x, kind }) => kind !== "workload" && x >= view.left - 2 && x <= right + 2)
+      .sort((a, b) => gravity(b) - gravity(a));
+    const labels = [];
+    for (const { x, kind, text } of shown.filter((moment) => gravity(moment) >= GRAVITY.indexOf("mark"))) {
+      const words = shorten(kind === "mark" ? text : kind, 130);
+      const wide = words.length * 7.2;
+      const isBefore = x + 4 + wide > right;
+      const from = isBefore ? x - 4 - wide : x + 4;
+      if (labels.some((other) => from < other.to + 8 && other.from < from + wide + 8)) continue;
+      const attributes = { x: isBefore ? x - 4 : x + 4, y: AXIS + 13, class: `moment ${kind}`, "text-anchor": isBefore ? "end" : "start" };
+      labels.push({ from, to: from + wide, element: svg("text", attributes, words) });
     }
-    return found;
+    // A mark at an edge would lose half of its width.
+    const marks = shown.reverse().map(({ x, kind }) => svg("path", {
+      d: `M${clamp(x, view.left + 1.5, right - 1.5)},${AXIS + 2} v14`, class: `moment ${kind}`,
+    }));
+    return [...marks, ...labels.map((label) => label.element)];
   }
 
   faults(view, colours, width) {
@@ -219,7 +229,7 @@ class Lanes {
       const near = this.data.moments
         .map((moment) => ({ moment, far: Math.abs(view.x(moment.at) - x) }))
         .filter(({ far }) => far <= 6)
-        .sort((a, b) => a.far - b.far);
+        .sort((a, b) => Math.floor(a.far / 3) - Math.floor(b.far / 3) || gravity(b.moment) - gravity(a.moment));
       return near.length ? { moment: near[0].moment } : null;
     }
     if (y < this.laneTop) {

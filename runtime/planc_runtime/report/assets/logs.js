@@ -3,15 +3,15 @@
 
 const LINE = 19;
 const SPARE = 8;
+const CONTEXT = 3;
 
 class Logs {
-  constructor(host, logs, faults, jumped) {
-    this.jumped = jumped;
+  constructor(host, logs, faults, selection, select) {
+    this.selection = selection;
+    this.select = select;
     this.nodes = logs.map((log) => log.node);
     this.lines = merged(logs, faults);
     this.shown = this.lines;
-    this.time = null;
-    this.current = -1;
     this.build(host, logs);
     this.filter();
   }
@@ -25,32 +25,61 @@ class Logs {
     this.rows = html("div", { class: "rows" });
     this.box = html("div", {
       class: "lines", tabindex: "0", role: "log", "aria-live": "off",
-      "aria-label": "log lines; arrow up and down choose one, Enter moves the timeline to it",
+      "aria-label": "log lines; arrow up and down select one, and move the timeline to it",
     }, this.rows);
     host.replaceChildren(html("div", { class: "log-bar" }, html("h4", {}, "Logs"), this.node, this.find, this.found), this.box);
     this.node.addEventListener("change", () => this.filter());
     this.find.addEventListener("input", () => this.filter());
     this.box.addEventListener("scroll", () => this.draw());
     this.box.addEventListener("keydown", (event) => this.key(event));
-    new ResizeObserver(() => this.draw()).observe(this.box);
+    // A log that was filled while its scenario was collapsed could not scroll.
+    new ResizeObserver(() => this.showSelection()).observe(this.box);
     this.rows.addEventListener("click", (event) => {
-      const row = event.target.closest("[data-time]");
-      if (row && !String(getSelection())) this.jumped(Number(row.dataset.time));
+      const row = event.target.closest("[data-line]");
+      if (row && !String(getSelection())) this.choose(this.lines[Number(row.dataset.line)]);
     });
   }
 
   key(event) {
     const step = { ArrowDown: 1, ArrowUp: -1, PageDown: 10, PageUp: -10 }[event.key];
-    const line = this.shown[this.current];
-    if (step) this.choose(clamp(this.current + step, 0, this.shown.length - 1));
-    else if (event.key === "Enter" && line && line.time !== null) this.jumped(line.time);
-    else return;
+    if (!step || !this.shown.length) return;
     event.preventDefault();
+    const { place, side } = this.current();
+    // The first step from a time between two lines goes to one of them.
+    const onto = { before: step > 0, after: step < 0 }[side] ? Math.sign(step) : 0;
+    this.choose(this.shown[clamp(place + step - onto, 0, this.shown.length - 1)]);
   }
 
-  choose(place) {
-    this.current = place;
-    this.box.scrollTop = Math.max(0, this.current * LINE - this.box.clientHeight / 3);
+  choose(line) {
+    this.select({ time: line.order, line: line.number });
+  }
+
+  details(number) {
+    const { node, text, time } = this.lines[number];
+    return [
+      html("div", { class: "head" }, text),
+      ...(node < 0 ? [] : [row("log of", this.nodes[node])]),
+      ...(time === null ? [row("time", "not recorded for this line")] : []),
+    ];
+  }
+
+  // Return the shown line that is nearest to the selection, and whether that is "on" the line,
+  // "before" it or "after" it.
+  current() {
+    const selection = this.selection();
+    if (!selection) return { place: -1, side: "" };
+    const { time, line: number } = selection;
+    const place = this.shown.findIndex((line) => (number === undefined ? line.order >= time : line.number >= number));
+    if (place < 0) return { place: this.shown.length - 1, side: "after" };
+    return { place, side: this.shown[place].number === number ? "on" : "before" };
+  }
+
+  // A line that the user has chosen stays under the pointer.
+  showSelection() {
+    const { place, side } = this.current();
+    const { scrollTop, clientHeight } = this.box;
+    const top = side === "on" ? clamp(scrollTop, (place + 1) * LINE - clientHeight, place * LINE) : (place - CONTEXT) * LINE;
+    if (side) this.box.scrollTop = top;
     this.draw();
   }
 
@@ -62,30 +91,24 @@ class Logs {
     const logged = this.shown.filter((line) => line.node >= 0).length;
     this.found.textContent = `${count(logged)} line${logged === 1 ? "" : "s"}`;
     this.rows.style.height = `${Math.max(this.shown.length, 1) * LINE}px`;
-    if (this.time === null) this.draw();
-    else this.jump(this.time);
-  }
-
-  // Scroll to the first line at or after a time.
-  jump(time) {
-    this.time = time;
-    const next = this.shown.findIndex((line) => line.time !== null && line.time >= time);
-    this.choose(next < 0 ? this.shown.length - 1 : next);
+    this.box.scrollTop = (this.current().place - CONTEXT) * LINE;
+    this.draw();
   }
 
   draw() {
     const first = Math.max(0, Math.floor(this.box.scrollTop / LINE) - SPARE);
     const last = Math.min(this.shown.length, Math.ceil((this.box.scrollTop + this.box.clientHeight) / LINE) + SPARE);
     const made = [];
-    for (let n = first; n < last; n++) made.push(this.row(this.shown[n], n));
+    const { place, side } = this.current();
+    for (let n = first; n < last; n++) made.push(this.row(this.shown[n], n, n === place ? side : ""));
     if (!this.shown.length) made.push(html("div", { class: "line soft" }, "no matching line"));
     this.rows.replaceChildren(...made);
   }
 
-  row(line, n) {
+  row(line, n, side) {
     const made = html("div", {
-      class: `line${n === this.current ? " current" : ""}${line.gap ? " gap" : ""}`,
-      "data-time": line.time === null ? undefined : line.time,
+      class: `line${side ? ` current ${side}` : ""}${line.gap ? " gap" : ""}`,
+      "data-line": line.number,
     },
     html("span", { class: "at" }, line.time === null ? "" : line.time.toFixed(3)),
     html("span", { class: "who" }, this.nodes[line.node] ?? ""),
@@ -117,6 +140,6 @@ function merged(logs, faults) {
     });
   });
   return lines
-    .map((line, n) => ({ ...line, n }))
-    .sort((a, b) => a.order - b.order || a.node - b.node || a.n - b.n);
+    .sort((a, b) => a.order - b.order || a.node - b.node)
+    .map((line, number) => ({ ...line, number }));
 }

@@ -1,19 +1,8 @@
-// Entry point of the page: lazy rendering of scenarios, navigation by URL fragment, and printing.
+// Entry point of the page: lazy rendering of scenarios, and printing.
 
 const scenarios = new Map(
   Array.from(document.querySelectorAll("details.scenario"), (element) => [element, new Scenario(element)]),
 );
-
-function openAddressed() {
-  let id = location.hash.slice(1);
-  try { id = decodeURIComponent(id); } catch { /* a malformed fragment is used as it is */ }
-  const target = id && (document.getElementById(id) || document.getElementById(location.hash.slice(1)));
-  const scenario = target && target.closest("details.scenario");
-  if (scenario) {
-    scenario.open = true;
-    scenario.scrollIntoView();
-  }
-}
 
 // Switch to the light theme and expand all sections for printing.
 function preparePrint() {
@@ -42,13 +31,10 @@ async function prepareClosed() {
   }
 }
 
-startTheme();
 startCopying();
 for (const [element, scenario] of scenarios) {
   element.addEventListener("toggle", () => { if (element.open) scenario.open(); });
-  if (element.open) scenario.open();
 }
-addEventListener("hashchange", openAddressed);
 addEventListener("beforeprint", preparePrint);
 addEventListener("load", prepareClosed);
-openAddressed();
+new Navigation(scenarios);

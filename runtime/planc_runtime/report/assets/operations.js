@@ -19,7 +19,7 @@ class Operations {
     this.bands = data.bands;
     this.height = this.all.size ? BANDS + BETWEEN + POINTS + 12 : 0;
     this.top = BANDS + BETWEEN;
-    this.evidence = new Set(data.evidence);
+    this.marks = new Map(data.marks);
     this.culprits = new Set(data.culprits);
     const levels = this.all.level.filter((_, i) => this.all.took[i] >= 0 && !this.isInstant(i));
     const low = levels.reduce((a, b) => Math.min(a, b), 0);
@@ -285,7 +285,8 @@ class Operations {
       context.stroke();
       return [x, y];
     };
-    for (const index of this.evidence) {
+    // The culprits come last, so that no other ring covers theirs.
+    for (const index of [...this.marks.keys()].sort((a, b) => this.culprits.has(a) - this.culprits.has(b))) {
       const i = this.all.places.get(index);
       if (i === undefined) continue;
       const culprit = this.culprits.has(index);
@@ -297,7 +298,7 @@ class Operations {
         context.fillText("✗", x + 11, y + 4);
       }
     }
-    if (selected !== null && selected !== undefined) {
+    if (selected !== undefined) {
       const [x, y] = ring(selected, colours.cursor, 6);
       const end = this.all.took[selected] < 0 ? view.left + view.width
         : view.x(this.all.due[selected] + this.all.took[selected]);
@@ -309,7 +310,7 @@ class Operations {
     context.lineWidth = 1;
   }
 
-  // Return the nearest operation within reach, preferring those in a counterexample.
+  // Return the nearest operation within reach, preferring the marked ones.
   near(view, x, y, reach = 14) {
     const first = firstAt(this.all.due, view.time(x - reach));
     const last = firstAt(this.all.due, view.time(x + reach));
@@ -318,16 +319,26 @@ class Operations {
     for (let i = first; i < last; i++) {
       const dx = view.x(this.all.due[i]) - x;
       const dy = this.yOf(i) - y;
-      const far = (dx * dx + dy * dy) * (this.evidence.has(this.all.index[i]) ? 0.3 : 1);
+      const far = (dx * dx + dy * dy) * (this.marks.has(this.all.index[i]) ? 0.3 : 1);
       if (far < least) { least = far; best = i; }
     }
     return best;
   }
 
-  // Return the next operation in a direction that was not ok or is in a counterexample.
+  described(i) {
+    return { ...operationText(this.all, i), marks: this.marks.get(this.all.index[i]) ?? [] };
+  }
+
+  // Return the marked operation that was sent at a time, if any. Its columns are each rounded.
+  markedAt(time) {
+    return Array.from(this.marks.keys(), (index) => this.all.places.get(index))
+      .find((i) => Math.abs(this.all.due[i] + this.all.lag[i] - time) < 2 / MICRO);
+  }
+
+  // Return the next operation in a direction that is marked or was not ok.
   notable(from, step) {
     for (let i = from + step; i >= 0 && i < this.all.size; i += step) {
-      if (this.all.outcome[i] !== 0 || this.evidence.has(this.all.index[i])) return i;
+      if (this.all.outcome[i] !== 0 || this.marks.has(this.all.index[i])) return i;
     }
     return null;
   }

@@ -1,9 +1,16 @@
-// One scenario on the page. It is rendered when first opened, and it links its views to each other.
+// One scenario on the page. It is rendered when first opened.
+//
+// It holds the selection, which is null or a time with what was chosen there: the place of an
+// operation, the number of a log line, a fault, a node's segment or a step. The timeline, the
+// inspector, the logs and the messages only show it, and change it only through `select`.
+
+const BELOW_LOG_LINE = 60;
 
 class Scenario {
   constructor(element) {
     this.element = element;
     this.ready = null;
+    this.selection = null;
   }
 
   open() {
@@ -21,16 +28,13 @@ class Scenario {
       host.textContent = "This browser cannot unpack the timeline's data; the tables below show the verdict.";
       return;
     }
+    const select = (selection) => this.select(selection);
     this.inspector = this.element.querySelector(".inspector");
-    this.timeline = new Timeline(host, this.data, (time, what) => this.selected(time, what));
+    this.invitation = this.inspector.firstElementChild;
+    this.timeline = new Timeline(host, this.data, () => this.selection, select);
     const logs = this.element.querySelector(".logs");
     if (this.data.logs.some((log) => log.lines.length)) {
-      this.logs = new Logs(logs, this.data.logs, this.data.faults, (time) => {
-        this.timeline.view.bringIn(time);
-        this.timeline.pinned = time;
-        this.timeline.draw();
-      });
-      if (this.data.failed_at !== null) this.logs.jump(this.data.failed_at);
+      this.logs = new Logs(logs, this.data.logs, this.data.faults, () => this.selection, select);
     } else {
       logs.classList.add("none");
       logs.replaceChildren(html("p", { class: "soft empty" }, "The nodes wrote nothing to their logs."));
@@ -38,6 +42,26 @@ class Scenario {
     this.showFlows();
     this.showMessages();
     this.bind();
+    this.select(this.opening());
+  }
+
+  // A scenario opens at its first failure or, without one, at its first fault.
+  opening() {
+    const { failed_at: time, faults: [fault] } = this.data;
+    const isFailure = this.element.classList.contains("failed");
+    if (time !== null) return { time, place: this.timeline.operations.markedAt(time), isFailure };
+    return fault ? { time: fault.start, fault } : null;
+  }
+
+  place() {
+    return this.timeline && { selection: this.selection, range: [this.timeline.view.from, this.timeline.view.to] };
+  }
+
+  restore(place) {
+    if (!place || !this.timeline) return;
+    this.select(place.selection);
+    this.timeline.view.show(...place.range);
+    this.timeline.draw();
   }
 
   showFlows() {
@@ -52,36 +76,38 @@ class Scenario {
       ...[row.p50, row.p99].map((each) => cell(each === null ? "" : words(each / MICRO))))));
   }
 
-  // The messages start at the failed expectation or, without one, at the first fault.
   showMessages() {
     if (!this.data.messages) return;
     const section = this.element.querySelector(".messages");
     section.hidden = false;
-    this.messages = new Messages(section.querySelector("div"), this.data.messages, this.data.lanes.map((lane) => lane.node));
-    this.messages.jump(this.data.around);
+    this.messages = new Messages(section.querySelector("div"), this.data.messages, this.data.lanes.map((lane) => lane.node), () => this.selection);
   }
 
-  selected(time, what) {
-    const found = details(what);
-    this.inspector.replaceChildren(
-      html("h4", {}, `At ${time.toFixed(3)} s`),
-      ...found,
-      ...(found.length ? [] : [html("p", { class: "soft" }, "nothing is selected at this time")]),
-      ...this.meanwhile(time));
-    if (this.logs) this.logs.jump(time);
-    if (this.messages) this.messages.jump(time);
+  select(selection) {
+    this.selection = selection;
+    this.inspector.replaceChildren(...(selection ? this.described(selection) : [this.invitation]));
+    for (const view of [this.timeline, this.logs, this.messages]) view?.showSelection();
+  }
+
+  described(selection) {
+    const { time, line, isFailure } = selection;
+    return [
+      html("h4", {}, `At ${time.toFixed(3)} s${isFailure ? ", the first failure" : ""}`),
+      ...(line === undefined ? this.timeline.details(selection) : this.logs.details(line)),
+      ...this.meanwhile(time),
+    ];
   }
 
   // List the active faults and each node's role at a time.
   meanwhile(time) {
     const lanes = this.data.lanes.flatMap((lane) => {
-      const segment = lane.segments.find(([start, end]) => start <= time && time <= end);
+      const segment = lane.segments.findLast(([start, end]) => start <= time && time <= end);
       const text = segment && [segment[2], versionAt(lane, time)].filter(Boolean).join(", ");
-      return segment ? [html("div", { class: "row" }, html("span", {}, lane.node), html("span", {}, text))] : [];
+      return segment ? [row(lane.node, text)] : [];
     });
     const faults = this.data.faults
       .filter((fault) => fault.start <= time && time <= fault.until)
-      .map((fault) => html("div", { class: "row" }, html("span", {}, "active fault"), html("span", {}, fault.label)));
+      .map((fault) => row("active fault", fault.label));
     return lanes.length || faults.length ? [html("h5", {}, "at this time"), ...faults, ...lanes] : [];
   }
 
@@ -94,25 +120,38 @@ class Scenario {
     }
   }
 
+  // Scroll to the timeline, and further if the selected log line would be below the window.
+  reveal() {
+    const { plot, host } = this.timeline;
+    plot.focus({ preventScroll: true });
+    const line = this.element.querySelector(".logs .current");
+    const wanted = line ? line.getBoundingClientRect().bottom + BELOW_LOG_LINE - innerHeight : -Infinity;
+    scrollBy(0, clamp(wanted, host.getBoundingClientRect().top, plot.getBoundingClientRect().top));
+  }
+
   bind() {
     this.showCulprits();
+    this.element.querySelector(".explorer").addEventListener("keydown", (event) => this.timeline.key(event));
     const pressable = (node, act) => {
       node.tabIndex = 0;
       node.setAttribute("role", "button");
-      const go = () => {
+      const go = (event) => {
+        // A section that expands within a row has its own clicks and keys.
+        if (node.contains(event.target.closest("details"))) return;
+        event.preventDefault();
         act();
-        this.timeline.plot.scrollIntoView({ block: "center", behavior: "smooth" });
+        this.reveal();
       };
       node.addEventListener("click", go);
       node.addEventListener("keydown", (event) => {
-        if (event.key === "Enter" || event.key === " ") { event.preventDefault(); go(); }
+        if (event.key === "Enter" || event.key === " ") go(event);
       });
     };
-    for (const bar of this.element.querySelectorAll("[data-operation]")) {
+    for (const bar of this.element.querySelectorAll(".proof:not(.other-run) [data-operation]")) {
       pressable(bar, () => this.timeline.showOperation(Number(bar.dataset.operation)));
     }
-    for (const row of this.element.querySelectorAll("[data-from]")) {
-      pressable(row, () => this.timeline.showSpan(Number(row.dataset.from), Number(row.dataset.to)));
+    for (const row of this.element.querySelectorAll("[data-fault]")) {
+      pressable(row, () => this.timeline.showFault(this.data.faults[Number(row.dataset.fault)]));
     }
   }
 }

@@ -6,14 +6,14 @@ const STREAM_EVENTS = { connect: "an attempt to connect", delivery: "a message a
 const RESULT_LABELS = { connect: "position", delivery: "message" };
 
 class Timeline {
-  constructor(host, data, selected) {
+  constructor(host, data, selection, select) {
+    this.host = host;
     this.data = data;
-    this.selected = selected;
+    this.selection = selection;
+    this.select = select;
     this.view = new TimeView(data.length);
     this.lanes = new Lanes(data);
     this.operations = new Operations(data);
-    this.chosen = null;
-    this.pinned = null;
     this.build(host);
     this.listen();
     redrawn.add(() => this.draw());
@@ -28,8 +28,8 @@ class Timeline {
       return made;
     };
     this.buttons = html("div", { class: "zoom" },
-      button("−", "zoom out (-)", () => this.view.zoom(2)),
-      button("+", "zoom in (+)", () => this.view.zoom(0.5)),
+      button("−", "zoom out (-)", () => this.zoom(2)),
+      button("+", "zoom in (+)", () => this.zoom(0.5)),
       button("all", "show the whole run (0)", () => this.view.show(0, this.data.length)));
     this.overview = html("canvas", { class: "overview", title: "drag to select the visible range" });
     this.tip = html("div", { class: "tip", hidden: "" });
@@ -38,7 +38,7 @@ class Timeline {
     this.plot = html("div", {
       class: "plot", tabindex: "0", role: "group", "aria-roledescription": "timeline",
       "aria-label": `${this.data.alternative} Arrow keys move, plus and minus zoom, 0 shows all, `
-        + "n and p go to the next and previous operation that was not ok.",
+        + "n and p go to the next and previous operation that is marked or was not ok.",
     }, this.lanes.element, this.operations.canvas, this.hover, this.pin, this.tip);
     this.status = html("p", { class: "status", "aria-live": "polite" });
     this.hint = html("p", { class: "hint" }, this.hintText());
@@ -52,7 +52,8 @@ class Timeline {
     const shown = left ? `${count(this.operations.all.size)} of ${count(this.operations.all.total)} `
       + "operations are shown individually: those that were not ok, those in counterexamples, the slowest, "
       + "and an even sample of the rest. The bands count all operations. " : "";
-    return `${shown}Ctrl + wheel zooms, dragging pans, and a click pins a time.`;
+    return `${shown}A click pins a time, and Escape clears it. Ctrl + wheel, + and − zoom. Dragging and the `
+      + "arrow keys pan. n and p go to the next and previous operation that is marked or was not ok.";
   }
 
   legend() {
@@ -72,6 +73,7 @@ class Timeline {
       found.push(item("ok", "ok"), item("fail", "fail"), item("unknown", "unknown outcome"),
         item("median", "p50"), item("tail", "p99"));
     }
+    if (this.operations.marks.size) found.push(item("marked", "cited by a check"));
     return html("div", { class: "legend" }, ...found);
   }
 
@@ -83,9 +85,25 @@ class Timeline {
     this.view.width = width - this.view.left - EDGE;
     const colours = palette();
     this.lanes.draw(this.view, colours, width);
-    this.operations.draw(this.view, colours, width, this.chosen);
+    this.operations.draw(this.view, colours, width, this.selection()?.place);
     this.drawOverview(colours, width);
-    this.place(this.pin, this.pinned);
+    this.place(this.pin, this.selection()?.time ?? null);
+  }
+
+  showSelection() {
+    const selection = this.selection();
+    if (selection) this.view.bringIn(selection.time);
+    this.status.textContent = selection?.place === undefined ? "" : this.inShort(selection.place);
+    this.draw();
+  }
+
+  inShort(place) {
+    const { call, outcome, due, marks } = this.operations.described(place);
+    return [`${call}: ${outcome}, due at ${due.toFixed(3)} s`, ...marks].join("; ");
+  }
+
+  details(what) {
+    return details(what.place === undefined ? what : { operation: this.operations.described(what.place) });
   }
 
   later() {
@@ -139,7 +157,6 @@ class Timeline {
 
   listen() {
     this.plot.addEventListener("wheel", (event) => this.wheel(event), { passive: false });
-    this.plot.addEventListener("keydown", (event) => this.key(event));
     this.plot.addEventListener("pointerdown", (event) => this.press(event));
     this.plot.addEventListener("pointermove", (event) => this.move(event));
     this.plot.addEventListener("pointerleave", () => this.leave());
@@ -168,42 +185,43 @@ class Timeline {
     this.later();
   }
 
+  // These keys work from the logs and the messages too, except those with which they scroll.
   key(event) {
-    const acts = {
+    const all = () => this.view.show(0, this.data.length);
+    const moves = {
       ArrowLeft: () => this.view.pan(-0.15 * this.view.span),
       ArrowRight: () => this.view.pan(0.15 * this.view.span),
-      "+": () => this.view.zoom(0.5), "=": () => this.view.zoom(0.5), "-": () => this.view.zoom(2),
-      0: () => this.view.show(0, this.data.length), Home: () => this.view.show(0, this.data.length),
+      Home: all,
+    };
+    const acts = {
+      "+": () => this.zoom(0.5), "=": () => this.zoom(0.5), "-": () => this.zoom(2), 0: all,
       n: () => this.step(1), p: () => this.step(-1),
-      Escape: () => this.forget(),
+      Escape: () => this.select(null),
+      ...(event.target.closest(".lines, .scroll") ? {} : moves),
     };
     const act = acts[event.key];
-    if (!act || event.ctrlKey || event.metaKey || event.altKey) return;
+    if (!act || event.ctrlKey || event.metaKey || event.altKey || event.target.matches("input, select")) return;
     event.preventDefault();
     act();
     this.draw();
   }
 
+  // The pinned time stays where it is, unless the user has moved it out of view.
+  zoom(factor) {
+    const time = this.selection()?.time;
+    this.view.zoom(factor, time >= this.view.from && time <= this.view.to ? time : undefined);
+  }
+
   step(direction) {
-    const from = this.chosen ?? (direction > 0
-      ? firstAt(this.operations.all.due, this.view.from) - 1
-      : firstAt(this.operations.all.due, this.view.to));
+    const { place, time = direction > 0 ? this.view.from : this.view.to } = this.selection() ?? {};
+    const from = place ?? firstAt(this.operations.all.due, time) - (direction > 0 ? 1 : 0);
     const next = this.operations.notable(from, direction);
-    if (next === null) this.status.textContent = "there are no more such operations";
-    else this.chooseOperation(next);
+    if (next !== null) this.selectOperation(next);
+    else this.status.textContent = `no ${direction > 0 ? "later" : "earlier"} operation is marked or was not ok`;
   }
 
-  forget() {
-    this.chosen = this.pinned = null;
-    this.status.textContent = "";
-  }
-
-  chooseOperation(place) {
-    this.chosen = place;
-    const operation = operationText(this.operations.all, place);
-    this.view.bringIn(operation.due);
-    this.status.textContent = `${operation.call}: ${operation.outcome}, at ${operation.due.toFixed(3)} s`;
-    this.pinAt(operation.due, { operation });
+  selectOperation(place) {
+    this.select({ time: this.operations.all.due[place], place });
   }
 
   // Called when the user selects a bar in a counterexample.
@@ -213,20 +231,14 @@ class Timeline {
     const due = this.operations.all.due[place];
     const span = Math.min(this.view.length, Math.max(1, this.view.length / 20));
     this.view.show(due - span / 2, due + span / 2);
-    this.chooseOperation(place);
-    this.draw();
+    this.selectOperation(place);
   }
 
-  showSpan(from, to) {
+  showFault(fault) {
+    const [from, to] = [fault.start, fault.end ?? fault.start];
     const slack = Math.max((to - from) * 0.3, this.view.length / 60);
     this.view.show(Math.max(0, from - slack), Math.min(this.view.length, to + slack));
-    this.pinAt(from, {});
-    this.draw();
-  }
-
-  pinAt(time, what) {
-    this.pinned = clamp(time, 0, this.view.length);
-    this.selected(this.pinned, what);
+    this.select({ time: from, fault });
   }
 
   press(event) {
@@ -273,13 +285,8 @@ class Timeline {
     const { x, y } = this.at(event);
     if (x < this.view.left) return;
     const found = this.under(x, y);
-    if (found && found.place !== undefined) {
-      this.chooseOperation(found.place);
-    } else {
-      this.chosen = null;
-      this.pinAt(this.view.time(x), found || {});
-    }
-    this.draw();
+    if (found?.place !== undefined) this.selectOperation(found.place);
+    else this.select({ ...found, time: found?.moment?.at ?? clamp(this.view.time(x), 0, this.view.length) });
   }
 
   under(x, y) {
@@ -305,9 +312,7 @@ class Timeline {
   }
 
   showTip(found, time, x, y) {
-    const what = found && found.place !== undefined
-      ? { operation: operationText(this.operations.all, found.place) } : found || {};
-    this.tip.replaceChildren(html("b", { class: "time" }, `${time.toFixed(this.view.span < 1 ? 6 : 3)} s`), ...details(what));
+    this.tip.replaceChildren(html("b", { class: "time" }, `${time.toFixed(this.view.span < 1 ? 6 : 3)} s`), ...this.details(found ?? {}));
     this.tip.hidden = false;
     const room = this.plot.clientWidth;
     const wide = this.tip.offsetWidth;
@@ -340,12 +345,16 @@ class Timeline {
   }
 }
 
+function row(name, text, kind = "") {
+  return html("div", { class: `row ${kind}` }, html("span", {}, name), html("span", {}, text));
+}
+
 // Return the details of an item as rows for the tooltip and the inspector.
 function details({ operation, fault, lane, segment, version, moment }) {
-  const row = (name, text, kind = "") => html("div", { class: `row ${kind}` }, html("span", {}, name), html("span", {}, text));
   if (operation) {
     return [
       html("div", { class: `head ${operation.outcome}` }, operation.call),
+      ...operation.marks.map((why) => row("marked", why, "marked")),
       row("outcome", operation.outcome, operation.outcome),
       row(operation.outcome === "ok" ? RESULT_LABELS[operation.kind] || "result" : "error", operation.answer),
       ...(operation.flow ? [row("in flow", `${operation.flow.call}: ${operation.flow.outcome}`, operation.flow.outcome)] : []),

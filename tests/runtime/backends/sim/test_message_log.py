@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+from itertools import pairwise
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
+from planc_runtime.backends.sim import message_log
 from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.interfaces.message_summary import summarize_message
 
@@ -103,3 +106,26 @@ def test_failed_connection_attempts_are_logged(stage: Any) -> None:
         ("n2", "port 7001 refuses", False),
         ("n1", "connect to port 7001", True),
     ]
+
+
+def rows_of_long_run(failed_at: float) -> list[dict[str, Any]]:
+    """Log one message a second for three times the limit, and check that each gap is counted."""
+    log, link = message_log.MessageLog(), SimpleNamespace(source="n1", target="n2")
+    for second in range(3 * message_log.MAX_MESSAGES + 7):
+        log.note(link, second, second + 0.5, b"ping")
+    rows = list(log.rows([[failed_at], [log.total]]))
+    assert len(rows) <= message_log.MAX_MESSAGES
+    times = [-1, *(row["t"] for row in rows)]
+    assert [row.get("omitted", 0) for row in rows] == [b - a - 1 for a, b in pairwise(times)]
+    assert times[-1] == log.total - 1
+    return rows
+
+
+def test_the_messages_around_an_early_failure_are_kept() -> None:
+    assert set(range(3000, 5000)) <= {row["t"] for row in rows_of_long_run(4000)}
+
+
+def test_a_log_that_is_full_keeps_its_start_and_its_end(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(message_log, "MAX_HELD_BYTES", 1)
+    times = {row["t"] for row in rows_of_long_run(100)}
+    assert (100 in times, 4000 in times) == (True, False)

@@ -10,6 +10,7 @@ from planc_runtime.interfaces.exchange import Origin
 from planc_runtime.report.error_tables import error_tables
 from planc_runtime.results.failure_text import failure_lines
 from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.result_kinds import OFFENDERS
 from support.running import ran
 
 NODE = r"""import asyncio, itertools
@@ -74,6 +75,8 @@ def test_each_measure_quotes_a_request_that_broke_its_own_limit(summary: Scenari
     assert slowest.first - served.first == pytest.approx(1.5, abs=0.05)
     assert refused.response.startswith("503")
     assert refused.request != summary.errors[0].request  # That one came before the window.
+    [load] = summary.workloads
+    assert len(summary.expectations[0].data[OFFENDERS]) == load.ok == 20
 
 
 def test_the_errors_of_the_load_are_its_failed_operations(summary: ScenarioSummary) -> None:
