@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import ctypes
+import errno
 import os
 import socket
+from contextlib import closing, suppress
 
 from planc_runtime.optional.linux.syscalls.caller_state import signed
 from planc_runtime.optional.linux.syscalls.seccomp import Call
@@ -28,16 +30,43 @@ def duplicate_socket(call: Call, argument: int = 0) -> socket.socket | None:
 
 def duplicate_descriptor(call: Call, argument: int = 0) -> int | None:
     """Like `duplicate_socket`, for any open file. The duplicate shares its offset."""
-    watched = _libc.syscall(_PIDFD_OPEN, call.thread, _PIDFD_THREAD)
-    if watched < 0:
-        watched = _libc.syscall(_PIDFD_OPEN, process_of(call.thread), 0)
-    if watched < 0:
+    with suppress(PermissionError), closing(Duplicator()) as duplicator:
+        return duplicator.duplicate(call, argument)
+    return None
+
+
+class Duplicator:
+    """A source of duplicates for many calls. It keeps the handle of the last caller open."""
+
+    def __init__(self) -> None:
+        self._thread, self._handle = 0, -1
+
+    def duplicate(self, call: Call, argument: int = 0) -> int | None:
+        """Return None if the descriptor is not open. Raises PermissionError."""
+        descriptor = signed(call.arguments[argument])
+        # This also fails if the thread has ended, and another one has got its id.
+        if call.thread == self._thread and (found := self._take(descriptor)) >= 0:
+            return found
+        self.close()
+        self._thread, self._handle = call.thread, _handle_of(call.thread)
+        if (found := self._take(descriptor)) >= 0:
+            return found
+        if self._handle < 0 or ctypes.get_errno() != errno.EBADF:
+            raise PermissionError(errno.EPERM, "the process cannot be inspected")
         return None
-    try:
-        descriptor = _libc.syscall(_PIDFD_GETFD, watched, signed(call.arguments[argument]), 0)
-    finally:
-        os.close(watched)
-    return None if descriptor < 0 else int(descriptor)
+
+    def close(self) -> None:
+        if self._handle >= 0:
+            os.close(self._handle)
+        self._thread, self._handle = 0, -1
+
+    def _take(self, descriptor: int) -> int:
+        return int(_libc.syscall(_PIDFD_GETFD, self._handle, descriptor, 0))
+
+
+def _handle_of(thread: int) -> int:
+    handle = _libc.syscall(_PIDFD_OPEN, thread, _PIDFD_THREAD)
+    return int(handle if handle >= 0 else _libc.syscall(_PIDFD_OPEN, process_of(thread), 0))
 
 
 def process_of(thread: int) -> int:

@@ -18,6 +18,7 @@ from planc_runtime.optional.linux.syscalls.syscall_sets import SyscallRule
 
 _BATCH_SIZE = 64
 """The maximum number of calls to handle before the node supervisor does other work."""
+_EXPECTED_WITHIN_MS = 1
 
 
 class SyscallBroker:
@@ -32,6 +33,8 @@ class SyscallBroker:
         self.gate: Callable[[Call], object] = self.dispatch
         """Receives every call first. A replacement responds to it, or passes it to `dispatch`."""
         self._interrupted = 0
+        self.expects_call = False
+        """Set by a gate if a call follows at once. Awaiting it saves a turn of the loop."""
 
     def fileno(self) -> int:
         return self._listener
@@ -49,7 +52,8 @@ class SyscallBroker:
     def take(self) -> bool:
         """Dispatch pending calls. Return False if all filtered processes have exited."""
         for _ in range(_BATCH_SIZE):
-            events = self._poll.poll(0)
+            events = self._poll.poll(_EXPECTED_WITHIN_MS * self.expects_call)
+            self.expects_call = False
             if not events or not events[0][1] & select.POLLIN:
                 return not events
             if (call := seccomp.receive(self._listener)) is not None:

@@ -43,6 +43,8 @@ class SqlConnection:
     is_ignored: bool = False
     obstacle: str = ""
     timeout_undoes_all: bool = False
+    is_idle: bool = True
+    """Whether the last call was a read that found nothing."""
     _session: Session | None = None
     _opening: bytes = b""
     _received: int = 0
@@ -51,17 +53,17 @@ class SqlConnection:
     _buffered: range = range(0)
     """The positions of the stream that the last read can have stored at `_buffer`."""
 
-    def follow(self, call: Call, caller: Caller, *, is_read: bool) -> list[Answered]:
-        """Return the statements whose answers begin with a call. Raises OSError."""
-        _, buffer, size, *_ = call.arguments
-        with require_socket(call) as duplicate:
-            read, unread, written = _positions(duplicate, is_read=is_read)
-            self._catch_up(read, caller)
-            if is_read and not self.obstacle:
-                self._buffer, self._buffered = buffer, range(read, read + size)
-                # Without data, a peek would consume the connection's error, which comes only once.
-                if length := min(size, unread):
-                    self._receive(duplicate.recv(length, _PEEK)[self._received - read :])
+    def follow(self, call: Call, duplicate: socket.SocketType, *, is_read: bool) -> list[Answered]:
+        """Return the statements whose answers begin with a call on a socket. Raises OSError."""
+        caller, (buffer, size) = Caller(call.thread), call.arguments[1:3]
+        read, unread, written = _positions(duplicate, is_read=is_read)
+        self.is_idle = is_read and not unread
+        self._catch_up(read, caller)
+        if is_read and not self.obstacle:
+            self._buffer, self._buffered = buffer, range(read, read + size)
+            # Without data, a peek would consume the connection's error, which comes only once.
+            if length := min(size, unread):
+                self._receive(duplicate.recv(length, _PEEK)[self._received - read :])
         repeated = max(0, self._sent - written)
         if is_read or self._session is None or repeated >= size:
             return []
@@ -128,7 +130,7 @@ def _serves_other_host(unix: socket.socket, call: Call) -> bool:
     return False
 
 
-def _positions(connection: socket.socket, *, is_read: bool) -> tuple[int, int, int]:
+def _positions(connection: socket.SocketType, *, is_read: bool) -> tuple[int, int, int]:
     """Return how many bytes the program has read, can read, and has written before a write."""
     while True:
         info = _info(connection)
@@ -144,9 +146,9 @@ def _positions(connection: socket.socket, *, is_read: bool) -> tuple[int, int, i
             )
 
 
-def _info(connection: socket.socket) -> tuple[int, ...]:
+def _info(connection: socket.SocketType) -> tuple[int, ...]:
     return _COUNTERS.unpack(connection.getsockopt(socket.SOL_TCP, socket.TCP_INFO, _COUNTERS.size))
 
 
-def _queued(connection: socket.socket, request: int) -> int:
+def _queued(connection: socket.SocketType, request: int) -> int:
     return int.from_bytes(fcntl.ioctl(connection, request, bytes(4)), "little")

@@ -24,6 +24,7 @@ from planc_runtime.optional.linux.host_faults.io_steps.connections import requir
 from planc_runtime.optional.linux.host_faults.io_steps.sql_connections import SqlConnections
 from planc_runtime.optional.linux.host_faults.io_steps.sqlite_locks import BEGIN, SqliteLocks
 from planc_runtime.optional.linux.syscalls import syscall_sets
+from planc_runtime.optional.linux.syscalls.caller_sockets import Duplicator
 from planc_runtime.optional.linux.syscalls.caller_state import Caller
 from planc_runtime.optional.linux.syscalls.seccomp import Call, hand_over_cpu
 from planc_runtime.optional.linux.syscalls.seccomp_dispatcher import SyscallBroker
@@ -60,6 +61,7 @@ class StatementInterceptor:
         self._poll = select.epoll()
         self._poll.register(self._channel, select.EPOLLIN)
         self._connections, self._locks = SqlConnections(), SqliteLocks()
+        self._duplicator = Duplicator()
         # Until the test process has said what it watches, any answer could be wanted.
         self._reports = self._stops = True
         self._spots: set[tuple[str, str]] = set()
@@ -76,8 +78,9 @@ class StatementInterceptor:
     def timeout(self) -> float | None:
         if self._channel.is_behind:
             return _POLL
-        ends = (delay.end for delay in self._delays.values())
-        return min((max(0.0, end - time.monotonic()) for end in ends), default=None)
+        if not self._delays:
+            return None
+        return max(0.0, min(delay.end for delay in self._delays.values()) - time.monotonic())
 
     def process_events(self, *, is_readable: bool) -> None:
         self._channel.flush()
@@ -96,6 +99,7 @@ class StatementInterceptor:
                     self._admit(delay.read)
 
     def close(self) -> None:
+        self._duplicator.close()
         self._channel.close()
         self._poll.close()
 
@@ -115,10 +119,21 @@ class StatementInterceptor:
             self._next(call)
 
     def _takes_message(self, call: Call, *, is_read: bool) -> bool:
-        caller = Caller(call.thread)
-        name = os.readlink(caller.opened(call.arguments[0]))
-        if not name.startswith("socket:"):
+        if (descriptor := self._duplicator.duplicate(call)) is None:
             return False
+        try:
+            # This runs three times for each statement. With a type, the kernel is not asked for it.
+            duplicate = socket.SocketType(socket.AF_INET, socket.SOCK_STREAM, 0, descriptor)
+        except OSError:
+            os.close(descriptor)
+            return False
+        try:
+            return self._takes_message_on(duplicate, call, is_read=is_read)
+        finally:
+            duplicate.close()
+
+    def _takes_message_on(self, duplicate: socket.SocketType, call: Call, *, is_read: bool) -> bool:
+        name = _name_of(duplicate)
         if name in self._held and not is_read:
             # A signal interrupted the call, and the kernel or the program has repeated it.
             self._held[name].call = call
@@ -131,8 +146,11 @@ class StatementInterceptor:
             self._cannot_see(connection.obstacle, connection.address)
         if connection.is_ignored:
             return False
-        found = connection.follow(call, caller, is_read=is_read)
-        return self._report(call, name, connection.address, found)
+        found = connection.follow(call, duplicate, is_read=is_read)
+        is_taken = self._report(call, name, connection.address, found)
+        # The decision about a held call must not wait.
+        self._broker.expects_call = not (connection.is_idle or self._held)
+        return is_taken
 
     def _takes_lock(self, call: Call) -> bool:
         try:
@@ -211,7 +229,7 @@ class StatementInterceptor:
         if lose:
             with contextlib.suppress(OSError), require_socket(held.call) as connection:
                 # If the thread has ended, its id can belong to another program.
-                if name == f"socket:[{os.fstat(connection.fileno()).st_ino}]":
+                if name == _name_of(connection):
                     connection.shutdown(socket.SHUT_RDWR)
         self._next(held.call)
 
@@ -220,3 +238,7 @@ class StatementInterceptor:
         if self._reports and (obstacle, address) not in self._spots:
             self._spots.add((obstacle, address))
             self._channel.send(unseen=obstacle, address=address)
+
+
+def _name_of(connection: socket.SocketType) -> str:
+    return f"socket:[{os.fstat(connection.fileno()).st_ino}]"
