@@ -10,11 +10,13 @@ import asyncio
 from collections import Counter
 from collections.abc import Collection
 from contextlib import suppress
+from dataclasses import replace
 
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.optional.overlaps.changes import (
     Aspect,
     Change,
+    Facts,
     amount_at,
     change_between,
     parts_of,
@@ -49,27 +51,25 @@ async def ignores_repetition(runner: Runner, alone: Run, apart: Run, in_job: Poi
 
 
 async def _twice_in_series(runner: Runner, alone: Run, in_job: Point | None) -> Run | None:
-    """Return None if the second request may have been stored, and then overwritten by the job."""
-    (write,), watch, databases = alone.writes, runner.observer.watch, runner.observer.databases
+    """Return None unless the second request is seen to add nothing while the job is pending.
+
+    Only the tables right before and after that request can show it. The first run of the write
+    may have been read after its job, and a job's statement may be reported after its effect.
+    """
+    (write,), observer = alone.writes, runner.observer
     delay = write.entry.late.limit
     stage = await runner.session.stage(alone.stage.start)
-    at_start = stage.contents
-    hold = await watch.hold(in_job.matcher()) if watch and in_job else None
+    hold = await observer.watch.hold(in_job.matcher()) if observer.watch and in_job else None
 
-    async def send_both() -> tuple[list[Reply], bool]:
+    async def send_both() -> tuple[list[Reply], Change]:
         first = await runner.send(stage, write)
-        if hold is None:
-            replies = [first, await runner.send(stage, write)]
-            of_both = change_between(at_start, await databases.read())
-            is_doubled = _adds(runner, write.entry.at_response, of_both, times=2)
-            return replies, is_doubled or _has_job_written(runner, alone)
-        with suppress(TimeoutError):
-            async with asyncio.timeout(delay):
-                await hold.reached()
-        before = await databases.read()
+        if hold is not None:
+            with suppress(TimeoutError):
+                async with asyncio.timeout(delay):
+                    await hold.reached()
+        before = await observer.databases.read()
         second = await runner.send(stage, write)
-        of_second = change_between(before, await databases.read())
-        return [first, second], _adds(runner, write.entry.at_response, of_second, times=1)
+        return [first, second], change_between(before, await observer.databases.read())
 
     sending = asyncio.create_task(send_both())
     try:
@@ -78,22 +78,17 @@ async def _twice_in_series(runner: Runner, alone: Run, in_job: Point | None) -> 
     finally:
         if hold is not None:
             await hold.release()
-    replies, is_stored = await sending
+    replies, meanwhile = await sending
     twice = await runner.conclude(stage, (write, write), replies, has_held_worker=bool(hold))
-    return None if is_stored else twice
+    if _has_rows_or_amounts(observer.relevance.of(meanwhile)):
+        return None
+    # A slow worker may still have a second job in its queue.
+    return replace(await runner.later(twice), statements=tuple(observer.statements))
 
 
-def _adds(runner: Runner, of_request: Change, change: Change, *, times: int) -> bool:
-    """Return whether a change adds the amount or the row of one request so many times."""
-    once, now = map(runner.observer.relevance.of, (of_request, change))
-    return any(amount_at(place, now) == times * amount_at(place, once) != 0 for place in once)
-
-
-def _has_job_written(runner: Runner, alone: Run) -> bool:
-    """A quick job is no longer queued, and may have overwritten the second request already."""
-    tables = alone.writes[0].entry.at_response.tables
-    of_job = _changes_of_job(alone, tables) - {""}
-    return any(without_literals(each) in of_job for each in runner.observer.statements)
+def _has_rows_or_amounts(facts: Facts) -> bool:
+    """Those of the job count too, because they may hide what a request has added."""
+    return any(place.aspect is Aspect.REMOVED or amount_at(place, facts) for place in facts)
 
 
 def _changes_of_job(alone: Run, tables: Collection[str]) -> set[str]:
@@ -111,4 +106,4 @@ def _has_one_job(twice: Run, alone: Run, tables: Collection[str]) -> bool:
         Counter(without_literals(each) for each in run.statements if each.changes)
         for run in (alone, twice)
     )
-    return bool(of_job) and all(now[sql] <= once[sql] for sql in of_job)
+    return bool(of_job) and all(0 < now[sql] <= once[sql] for sql in of_job)

@@ -37,7 +37,7 @@ class Recounts:
         return Mock(succeeded=True, last_step=None, fields={"status": 200})
 
 
-def is_excused(service, recounts):
+def is_excused(service, recounts, *, first_read_after=0.0):
     """Run one request and two in series, and then ask about an early second one."""
 
     async def restore(*_):
@@ -52,9 +52,11 @@ def is_excused(service, recounts):
         service.order = order
         entry = await service.with_job_found(None)
         entry.acknowledgement = Mock()
-        entry.at_response = change_between((await order()).contents, await service.read())
+        before = (await order()).contents
+        await service.sleep(first_read_after)
+        entry.at_response = change_between(before, await service.read())
         await service.sleep(JOB_DELAY)
-        session = Mock(ledger=service.ledger, stage=restore)
+        session = Mock(ledger=service.ledger, stage=restore, quiet=0.15)
         session.state_with = lambda contents: Mock(contents=contents)
         runner = ScriptedRunner(session, recounts, service.observer, AsyncMock())
         alone = await runner.extended(await runner.begin(None), Write(entry))
@@ -79,3 +81,10 @@ def test_a_request_that_the_running_job_overwrites_is_not(service, ends_job_firs
     recounts.ends_job_first = ends_job_first
 
     assert not is_excused(service, recounts)
+
+
+@pytest.mark.parametrize("ignores_second", [False, True])
+def test_a_first_run_that_was_read_after_its_job_decides_nothing(service, ignores_second):
+    recounts = Recounts(service, ignores_second=ignores_second)
+
+    assert is_excused(service, recounts, first_read_after=JOB_DELAY) is ignores_second
