@@ -38,6 +38,8 @@ class Options:
     """Receives the share of each run's time in which its nodes or its clients waited for a CPU."""
     debug: bool = False
     """True to start a debugger when an expectation fails."""
+    stops_at_first_failure: bool = False
+    """True if `explore together` leaves out the trials after a confirmed failure."""
     verdict_only: bool = False
     """True to write no power and no messages, and no history if the scenario passes."""
     simulator: int | None = None

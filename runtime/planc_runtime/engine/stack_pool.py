@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import os
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import NamedTuple
@@ -39,19 +40,31 @@ class StackPool:
         return int(file.read_bytes()) if file.exists() else 1
 
     def want(self, stacks: int) -> None:
-        draft = self.folder / "wanted.draft"
-        draft.write_text(str(stacks), "utf-8")
-        draft.replace(self.folder / "wanted")
+        self._write("wanted", stacks)
+
+    def keep_only(self, numbers: Sequence[int]) -> None:
+        """Have the other further stacks stopped, and no more of them started."""
+        self._write("kept", numbers)
+
+    def keep_all(self) -> None:
+        (self.folder / "kept").unlink(missing_ok=True)
+
+    def keeps(self, number: int) -> bool:
+        file = self.folder / "kept"
+        return not file.exists() or number in json.loads(file.read_bytes())
 
     def note_end(self, number: int, end: StackEnd) -> None:
-        draft = self.folder / "draft"
-        draft.write_text(json.dumps(end), "utf-8")
-        draft.replace(self.folder / str(number))
+        self._write(str(number), end)
 
     def end_of(self, number: int) -> StackEnd | None:
         """Return None until the scenario has ended on that stack."""
         file = self.folder / str(number)
         return StackEnd(*json.loads(file.read_bytes())) if file.exists() else None
+
+    def _write(self, name: str, value: object) -> None:
+        draft = self.folder / f"{name}.draft"
+        draft.write_text(json.dumps(value), "utf-8")
+        draft.replace(self.folder / name)
 
 
 def stacks_to_fill_host() -> int:

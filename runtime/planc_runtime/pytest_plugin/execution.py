@@ -309,6 +309,7 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
         stays_up=request.stays_up,
         prepared_faults=frozenset(request.prepared_faults),
         debug=bool(item.config.getoption("usepdb", False)),
+        stops_at_first_failure=item.config.getoption("maxfail", None) == 1,
         ignore_xfail=bool(item.config.getoption("runxfail", False)),
         has_xfail_mark=item.get_closest_marker("xfail") is not None,
     )

@@ -36,6 +36,12 @@ class _Stack:
     """Gives back its room on the host."""
     is_interrupted: bool = False
 
+    def interrupt(self) -> None:
+        """A second interrupt would cut the clean-up short."""
+        if not self.is_interrupted:
+            self.is_interrupted = True
+            self.fork.interrupt()
+
 
 def may_divide(declaration: ScenarioDeclaration, options: Options) -> bool:
     """A further stack would repeat a load, and its coverage and its defects would be lost."""
@@ -66,7 +72,7 @@ class FurtherStacks:
 
     @property
     def wants_another(self) -> bool:
-        if not self._numbers:
+        if not (self._numbers and self.pool.keeps(self._numbers[0])):
             return False
         return self.pool.wanted >= (2 if required_stacks() else self._numbers[0])
 
@@ -82,10 +88,12 @@ class FurtherStacks:
             self.pool.note_end(self._numbers.pop(), StackEnd())
 
     def collect(self) -> None:
-        """Tell the first stack about those that have ended."""
+        """Tell the first stack about those that have ended, and stop those that it cannot use."""
         for stack in list(self._running):
             stack.fork.progress()
             if (ending := stack.fork.ending) is None:
+                if not self.pool.keeps(stack.options.stack):
+                    stack.interrupt()
                 continue
             self._running.remove(stack)
             self._ended.append(stack.options)
@@ -98,12 +106,9 @@ class FurtherStacks:
             self.pool.note_end(stack.options.stack, end)
 
     def interrupt(self) -> None:
-        """A second interrupt would cut the clean-up short."""
         self._numbers.clear()
         for stack in self._running:
-            if not stack.is_interrupted:
-                stack.is_interrupted = True
-                stack.fork.interrupt()
+            stack.interrupt()
 
     def keep_logs(self) -> None:
         """Call this when the scenario has ended on all stacks."""

@@ -39,6 +39,18 @@ def test_two_stacks_run_the_trials_of_one_and_find_the_same(tmp_path, monkeypatc
     assert len(ElementTree.parse(junit).findall(".//testcase")) == 1
 
 
+@pytest.mark.parametrize("stacks", ["1", pytest.param("2", marks=pytest.mark.nightly)])
+def test_the_first_failure_ends_the_block_if_that_is_asked_for(tmp_path, monkeypatch, stacks):
+    monkeypatch.setenv("PLANC_STACKS", stacks)
+    block = [BOOK, VOTE, "crash web"]
+
+    summary = explore(tmp_path, "buggy", block, plan=FIXED_SET, arguments=("run", "-x"))
+
+    assert summary.verdict == "failed"
+    assert 1 <= len(findings(summary)) <= int(stacks)
+    assert any("stopped at its first failure" in each for each in summary.remarks)
+
+
 def test_a_check_that_fails_only_on_a_further_stack_allows_no_pass(tmp_path, monkeypatch):
     monkeypatch.setenv("PLANC_STACKS", "2")
     check = 'expect exec "realpath {web.data}" on web has not (output contains "/stack-2/")'

@@ -102,6 +102,10 @@ class Conclusion:
         if len(new := [alarm for alarm, known in findings if known is None]) == 1:
             self.recorder.description.replay = self._replay(new[0])
 
+    def record_stop(self) -> None:
+        self.record_findings()
+        self.recorder.remark(f"`{TEXT}` stopped at its first failure; without `-x`, it tries more")
+
     def observations(self) -> Observations:
         gaps = list(gaps_of(self.search))
         return Observations(gaps, [*self._omissions(gaps), *map(Routine, self._routine_notes())])

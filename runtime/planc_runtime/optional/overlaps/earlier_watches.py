@@ -2,7 +2,8 @@
 
 A further stack takes those of the first stack, and a replay those of the last run. Neither follows
 the calls that had no job there. A replay follows its selected calls all the same, because a fix may
-move their work into a job.
+move their work into a job. A further stack does not wait for that result, unless the first stack or
+the last run has seen slow work.
 """
 
 from __future__ import annotations
@@ -30,6 +31,8 @@ class EarlierWatches:
         self._of_last_run = KeptWatch(Path(config.root, ".planc", "watches", name))
         self._of_first_stack = KeptWatch(pool.folder / "watch") if pool else None
         self._is_first_stack = config.options.stack <= 1
+        self._has_slow_work = False
+        self.has_watched_briefly = False
 
     def apply(self) -> None:
         """Call this before the run in order."""
@@ -40,6 +43,7 @@ class EarlierWatches:
         elif self._of_first_stack and not self._is_first_stack:
             finder.earlier_watch = self._of_first_stack.idle_watch
             finder.prompt_on_first_stack = self._of_first_stack.prompt_calls
+            finder.may_watch_briefly = self._watches_briefly
         kept = (each.read() for each in (self._of_first_stack, self._of_last_run) if each)
         watched = next(filter(None, kept), Watched(needs_closer_look=False))
         finder.may_hurry = self._may_hurry() and not watched.needs_closer_look
@@ -49,14 +53,31 @@ class EarlierWatches:
         finder, watch = self._session.job_finder, LateWorkWatch(self._session)
         if finder.hurried and self._search.runner.invariants.in_series:
             raise NeedsCloserLook  # The invariant may need a job that has not run yet.
-        if self._of_first_stack and not self._is_first_stack:
-            await watch.run(self._of_first_stack.has_seen_nothing)
+        if (first := self._of_first_stack) and not self._is_first_stack:
+            await watch.run(lambda: first.has_seen_nothing() or self._watches_briefly())
         else:
             await watch.run()
         if finder.is_sought and self._is_first_stack:
             needs_closer_look = finder.needs_closer_look or self._config.follows_each_write
+            prompt = self._prompt_calls()
             for each in filter(None, (self._of_first_stack, self._of_last_run)):
-                each.write(Watched(needs_closer_look, finder.idle_watch, self._prompt_calls()))
+                each.write(
+                    Watched(needs_closer_look, finder.idle_watch, prompt, self._has_slow_work)
+                )
+
+    def note_slow_work(self) -> None:
+        """Tell the further stacks at once that they must watch for as long as the first."""
+        if self._of_first_stack and not self._has_slow_work:
+            self._of_first_stack.write(Watched(needs_closer_look=True, has_slow_work=True))
+        self._has_slow_work = True
+
+    def _watches_briefly(self) -> bool:
+        """Decide on one watch of a further stack. The first stack checks the result."""
+        kept = filter(None, (self._of_first_stack, self._of_last_run))
+        needs_time = self._config.follows_each_write or self._search.block.jobs
+        is_brief = not (needs_time or any(each.has_slow_work() for each in kept))
+        self.has_watched_briefly |= is_brief
+        return is_brief
 
     def _may_hurry(self) -> bool:
         """Return whether jobs are unlikely, and the scenario can begin again if there are any."""

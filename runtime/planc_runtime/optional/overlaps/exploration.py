@@ -50,26 +50,32 @@ async def _explore(
     limits = (config.options.overlap_seconds, inf if search.selection else block.seconds)
     seconds = next((each for each in limits if each is not None), None)
     workers = WorkerStart(search.services.topology, search.runner.observer)
-    if seconds != 0 and search.services.workers:
-        with spending(Phase.WORKERS):
-            await workers.wait(search.services.workers, session.quiet)
-        search.services.find_listeners()
-    began = now()
     missed_jobs = MissedJobs(session.job_finder, session.send_again)
     conclusion = Conclusion(config, recorder, block, search, workers, missed_jobs)
     search.on_alarm = conclusion.announce_findings
+    # A check that is marked as a known bug may fail without failing the scenario.
+    is_failure_final = recorder.counts_failures and not config.declaration.known_bugs
+    search.stops_at_failure = config.options.stops_at_first_failure and is_failure_final
     session.job_finder.is_sought = seconds != 0
     # Only a scenario's first block is divided, because a further stack cannot wait for the next.
     pool = None if recorder.notes.explorations else config.options.stack_pool
     watches = EarlierWatches(config, recorder, search, pool)
-    watches.apply()
     if config.options.stack > 1:
         await _explore_on_further_stack(conclusion, watches, pool)
         return
-    first_stack = FirstStack(search, conclusion, pool)
+    first_stack, began = FirstStack(search, conclusion, pool), now()
+
+    def note_slow_work() -> None:
+        watches.note_slow_work()
+        first_stack.discard_early_trials()
+
+    session.job_finder.on_slow_work = note_slow_work
     try:
         if seconds is None:
             await first_stack.invite()
+        await _await_workers(search, workers)
+        began = now()
+        watches.apply()
         await session.run()
         if conclusion.record_broken_calls() and not block.is_whole_session:
             return
@@ -84,14 +90,21 @@ async def _explore(
             await search.run_for(began + session.job_finder.seconds, seconds)
         progress.show("the checks after the last trial")
         await workers.review(session.entries.values())
-        if is_usable and seconds != 0 and not search.has_new_finding():
+        if is_usable and seconds != 0 and not (search.is_stopped or search.has_new_finding()):
             await _find_missed_jobs(search, workers, missed_jobs)
         await session.finish()
+    except NeedsCloserLook:
+        watches.note_slow_work()
+        first_stack.close(is_final=False)
+        raise
     except (DatabaseError, StepFailed, CancelledError):
         conclusion.record_findings()
         raise
     else:
-        conclusion.record(is_dry=seconds == 0)
+        if search.is_stopped:
+            conclusion.record_stop()
+        else:
+            conclusion.record(is_dry=seconds == 0)
     finally:
         first_stack.close()
         recorder.notes.explorations.append((began, now()))
@@ -101,16 +114,27 @@ async def _explore_on_further_stack(
     conclusion: Conclusion, watches: EarlierWatches, pool: StackPool | None
 ) -> None:
     search, recorder = conclusion.search, conclusion.recorder
+    await _await_workers(search, conclusion.workers)
     began = search.runner.observer.now()
+    watches.apply()
     await search.runner.session.run()
     if pool is not None:
         await _check_run_in_order(search.runner)
         await watches.complete()
-        await serve(search, conclusion, pool, conclusion.config.options.stack)
+        number, is_brief = conclusion.config.options.stack, watches.has_watched_briefly
+        await serve(search, conclusion, pool, number, has_watched_briefly=is_brief)
     await search.runner.session.finish()
     verdict = Verdict(Result.PASSED, "the first stack has the results")
     recorder.record_expectation(search.block.location, TEXT, verdict)
     recorder.notes.explorations.append((began, search.runner.observer.now()))
+
+
+async def _await_workers(search: Search, workers: WorkerStart) -> None:
+    session, services = search.runner.session, search.services
+    if session.job_finder.is_sought and services.workers:
+        with spending(Phase.WORKERS):
+            await workers.wait(services.workers, session.quiet)
+        services.find_listeners()
 
 
 @spends(Phase.WATCH)

@@ -4,13 +4,16 @@ A further stack runs the whole scenario in a process of its own. In the block, i
 first stack, and then runs the batches that it is sent. Its results count only if it has learned the
 same about the writes, and if the rest of its scenario passes. Otherwise the first stack runs those
 batches itself, so a crashed node or an error in a log is found where the user can see it.
+
+Further stacks leave the long watch for jobs and timers to the first, and begin their trials during
+that watch. If it shows anything that they have missed, they begin the scenario again.
 """
 
 from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass
 from typing import NamedTuple
@@ -19,18 +22,52 @@ from planc_runtime.engine.stack_pool import StackPool, required_stacks, stacks_t
 from planc_runtime.engine.stopwatch import spends
 from planc_runtime.optional.overlaps.conclusion import Conclusion, Observations
 from planc_runtime.optional.overlaps.division import Batch, BatchResult, Division, StackLost
-from planc_runtime.optional.overlaps.fixed_set import FixedSet, OwnStack
+from planc_runtime.optional.overlaps.fixed_set import (
+    FixedSet,
+    OwnStack,
+    PlannedTrials,
+    merged_alarms,
+)
+from planc_runtime.optional.overlaps.incidents import FailedWait
 from planc_runtime.optional.overlaps.invariants import Violation
+from planc_runtime.optional.overlaps.job_finder import NeedsCloserLook
 from planc_runtime.optional.overlaps.search import Search
 from planc_runtime.optional.overlaps.session import RestoreFailed
 from planc_runtime.optional.overlaps.stack_link import StackLink
-from planc_runtime.optional.overlaps.trials import Tally
+from planc_runtime.optional.overlaps.trials import Alarm, Tally
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.results.progress_messages import Phase
 
 _POLL = 0.05
 _INCIDENTS_PER_STACK = 5
 """About so many trials with an incident take as long as a new stack needs to get ready."""
+
+
+class _Knowledge(NamedTuple):
+    """What a stack has learned before its trials."""
+
+    outline: object
+    late_work: object
+
+    @classmethod
+    def of(cls, stack: OwnStack) -> _Knowledge:
+        session = stack.search.runner.session
+        return cls(stack.outline, session.job_finder.outline(session.entries.values()))
+
+
+class _Greeting(NamedTuple):
+    number: int
+    knowledge: _Knowledge
+    has_watched_briefly: bool
+
+
+class _Plan(NamedTuple):
+    """Asks for the `PlannedTrials`."""
+
+
+class _Run(NamedTuple):
+    batch: Batch
+    failed_waits: frozenset[FailedWait]
 
 
 class _Finish(NamedTuple):
@@ -53,11 +90,26 @@ class _Account(NamedTuple):
 class _FurtherStack:
     number: int
     link: StackLink
+    settle: Callable[[int, _Account | None], Awaitable[None]]
+    """Awaits the end of its scenario. Raises StackLost unless the account counts."""
 
-    async def run(self, batch: Batch) -> BatchResult:
-        await self.link.send(batch)
-        result: BatchResult = await self.link.receive()
+    async def plan(self) -> PlannedTrials:
+        planned: PlannedTrials = await self.link.ask(_Plan())
+        return planned
+
+    async def run(self, batch: Batch, failed_waits: frozenset[FailedWait]) -> BatchResult:
+        try:
+            result: BatchResult = await self.link.ask(_Run(batch, failed_waits))
+        except StackLost:
+            await self.settle(self.number, None)
+            raise
         return result
+
+    async def finish(self, groups: Sequence[int]) -> None:
+        account = None
+        with suppress(StackLost):
+            account = await self.link.ask(_Finish(groups))
+        await self.settle(self.number, account)
 
 
 class FirstStack:
@@ -69,8 +121,10 @@ class FirstStack:
         self._links: list[StackLink] = []
         self._joined: list[_FurtherStack] = []
         self._prepared = asyncio.Event()
-        self._outline: object = None
-        self._has_sure_trials = True
+        self._knowledge: _Knowledge | None = None
+        """Until this stack is prepared, it is that of the first further stack."""
+        self._allows_early_trials = True
+        self._trials: asyncio.Task[PlannedTrials] | None = None
         self._begin_division()
 
     async def invite(self) -> None:
@@ -82,6 +136,7 @@ class FirstStack:
         if self._pool is not None and self._server is None and is_own:
             with suppress(OSError):  # The path may be too long for a socket.
                 self._server = await asyncio.start_unix_server(self._greet, self._pool.socket)
+                self._pool.keep_all()
                 self._ask_for_stacks()
 
     async def run(self) -> None:
@@ -93,9 +148,25 @@ class FirstStack:
             self._begin_division()
             await self._run()
 
-    def close(self) -> None:
+    def discard_early_trials(self) -> None:
+        """Send away the stacks that have begun before this one, because they know too little."""
+        if self._prepared.is_set():
+            return
+        self._allows_early_trials = False
+        for stack in self._joined:
+            stack.link.writer.close()
+        self._joined = []
+        self._conclusion.lost_stacks.clear()
+        self._begin_division()
+
+    def close(self, *, is_final: bool = True) -> None:
+        """Unless it is final, the further stacks are kept for a repetition of the scenario."""
         if self._pool is not None:
             self._pool.want(1)
+            if is_final and self._server is not None:
+                self._pool.keep_only(())
+        if self._trials is not None:
+            self._trials.cancel()
         if self._server is not None:
             self._server.close()
         for link in self._links:
@@ -104,56 +175,93 @@ class FirstStack:
         self._prepared.set()
 
     def _begin_division(self) -> None:
+        if self._trials is not None:
+            self._trials.cancel()
+        self._trials, self._knowledge = None, None
+        self._set: FixedSet | None = None
+        self._earlier_alarms = list(self._search.alarms)
         self._own = OwnStack(self._search)
-        self._division = Division(self._own, self._note_result)
-        self._set = FixedSet(self._search, self._division)
+        self._division = Division(self._own, self._note_change)
 
-    def _note_result(self) -> None:
-        self._search.on_alarm(self._set.alarms)
+    @property
+    def _alarms(self) -> list[Alarm]:
+        return merged_alarms(self._earlier_alarms, self._division.results.values())
+
+    def _note_change(self) -> None:
+        alarms, division = self._alarms, self._division
+        self._search.on_alarm(alarms)
+        if self._prepared.is_set() and self._search.stops_after(alarms):
+            division.stop()
         self._ask_for_stacks()
+        if self._pool is not None and division.is_ending:
+            self._pool.keep_only([e.number for e in self._joined if division.has_used(e)])
 
     def _ask_for_stacks(self) -> None:
         if self._pool is None or self._server is None:
             return
         incidents = self._division.single_trials_left
-        if not self._prepared.is_set():
+        if self._set is None:
             # Any call may turn out to be a write.
             calls = sum(step.call is not None for step in self._search.block.steps)
             incidents = calls * len(self._search.incidents.faults)
         # After the sure trials, a new stack would be ready too late for the other overlaps.
-        least = stacks_to_fill_host() if self._has_sure_trials else 1
+        least = stacks_to_fill_host() if self._set is None or self._set.has_sure_trials else 1
         self._pool.want(max(least, incidents // _INCIDENTS_PER_STACK))
 
     async def _run(self) -> None:
         search = self._search
         await search.prepare()
-        self._outline = self._own.outline
+        if self._knowledge != (knowledge := _Knowledge.of(self._own)):
+            self.discard_early_trials()
+        self._knowledge = knowledge
         self._prepared.set()
+        division = self._division
         try:
             await self._await_required_stacks()
-            await self._set.run_sure_trials()
-            self._has_sure_trials = False
-            self._ask_for_stacks()
-            await self._set.run_the_rest()
-            await self._settle_accounts()
-        except BaseException:
+            division.add(self._own)
+            planned = await (self._trials or self._divide(self._own))
+        finally:
             # The alarms of an unfinished batch are in no result.
-            search.alarms = search.distinct([*self._set.alarms, *search.alarms])
-            raise
-        search.alarms = self._set.alarms
-        untouched = self._division.without_stack(range(len(search.subjects)))
-        self._own.count_left_out([*self._division.groups_of(self._own), *untouched])
+            search.alarms = search.distinct([*self._alarms, *search.alarms])
+        search.tally.listed[:0] = planned.needless
+        # A harm that the repetition has not shown again leaves a doubt.
+        search.tally.unconfirmed += division.discarded_alarms
+        untouched = division.without_stack(range(len(search.subjects)))
+        await self._own.finish([*division.groups_of(self._own), *untouched])
+
+    async def _divide(self, planner: OwnStack | _FurtherStack) -> PlannedTrials:
+        try:
+            planned = await planner.plan()
+        except StackLost:
+            await self._prepared.wait()
+            planned = await self._own.plan()
+        self._set = FixedSet(self._search, planned, self._earlier_alarms)
+        await self._division.run(self._set)
+        return planned
 
     async def _greet(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        self._links.append(link := _link(reader, writer, self._search))
+        self._links.append(link := _link(reader, writer, self._search, self._prepared))
         with suppress(StackLost):
-            number, outline = await link.receive()
-            await self._prepared.wait()
-            if self._pool is not None and outline == self._outline:
-                self._joined.append(stack := _FurtherStack(number, link))
+            greeting: _Greeting = await link.receive()
+            stack = _FurtherStack(greeting.number, link, self._settle)
+            is_early = greeting.has_watched_briefly and not self._prepared.is_set()
+            if is_early and self._allows_early_trials and self._trials is None:
+                self._knowledge = greeting.knowledge
+                self._trials = asyncio.create_task(self._divide(stack))
+            if greeting.knowledge != self._knowledge:
+                await self._prepared.wait()
+            if self._pool is not None and self._agrees_with(greeting):
+                self._joined.append(stack)
                 self._division.add(stack)
                 return
         writer.close()
+
+    def _agrees_with(self, greeting: _Greeting) -> bool:
+        """After a whole watch, it is no mistake if a quick job has overtaken its response."""
+        own, other = self._knowledge, greeting.knowledge
+        if own is None or greeting.has_watched_briefly:
+            return own == other
+        return own.outline == other.outline
 
     @spends(Phase.STACKS)
     async def _await_required_stacks(self) -> None:
@@ -163,31 +271,14 @@ class FirstStack:
             while not (pool.end_of(number) or number in [e.number for e in self._joined]):  # noqa: ASYNC110
                 await asyncio.sleep(_POLL)
 
-    async def _settle_accounts(self) -> None:
-        pool, stacks = self._pool, [each for each in self._joined if self._division.has_used(each)]
-        self._pool = None  # No stack joins any more.
-        self._division.keep_only_first()
-        if pool is not None:
-            await asyncio.gather(*(self._settle_account(each, pool) for each in stacks))
-        await self._division.run([])
-        # A harm that the repetition has not shown again leaves a doubt.
-        self._search.tally.unconfirmed += self._division.discarded_alarms
-
-    @spends(Phase.STACKS)
-    async def _settle_account(self, stack: _FurtherStack, pool: StackPool) -> None:
-        account = None
-        with suppress(StackLost):
-            await stack.link.send(_Finish(self._division.groups_of(stack)))
-            account = await stack.link.receive()
-        while (end := pool.end_of(stack.number)) is None:  # noqa: ASYNC110 (another process)
+    async def _settle(self, number: int, account: _Account | None) -> None:
+        pool = self._pool
+        assert pool is not None
+        while (end := pool.end_of(number)) is None:  # noqa: ASYNC110 (another process)
             await asyncio.sleep(_POLL)
-        if account is not None and end.has_passed:
-            self._add(stack.number, account)
-        else:
-            self._division.discard(stack)
-            self._conclusion.lost_stacks[stack.number] = end.failure
-
-    def _add(self, number: int, account: _Account) -> None:
+        if account is None or not end.has_passed:
+            self._conclusion.lost_stacks[number] = end.failure
+            raise StackLost
         self._search.tally.add(account.tally)
         self._conclusion.of_further_stacks[number] = account.observations
         invariants = self._search.runner.invariants
@@ -198,28 +289,58 @@ class FirstStack:
         invariants.broken |= account.broken
 
 
-async def serve(search: Search, conclusion: Conclusion, pool: StackPool, number: int) -> None:
-    """Run batches for the first stack, after the run in order."""
+async def serve(
+    search: Search,
+    conclusion: Conclusion,
+    pool: StackPool,
+    number: int,
+    *,
+    has_watched_briefly: bool,
+) -> None:
+    """Run batches for the first stack, after the run in order. Raises NeedsCloserLook."""
+    own = OwnStack(search)
+    try:
+        await search.prepare()
+        search.tally.take()  # The first stack counts the same.
+        link = await _connect(pool, search)
+        with closing(link.writer):
+            order = await link.ask(_Greeting(number, _Knowledge.of(own), has_watched_briefly))
+            while not isinstance(order, _Finish):
+                work = own.plan() if isinstance(order, _Plan) else own.run(*order)
+                order = await link.ask(await work)
+            await own.finish(order.groups)
+            await link.send(_take_account(search, conclusion))
+    except RestoreFailed:
+        return
+    except StackLost:
+        if has_watched_briefly and pool.keeps(number):
+            raise NeedsCloserLook from None
+
+
+async def _connect(pool: StackPool, search: Search) -> StackLink:
+    """Raises StackLost if the first stack has finished, or is beginning again."""
     try:
         reader, writer = await asyncio.open_unix_connection(pool.socket)
     except OSError:
-        return  # The first stack has finished.
-    link, own = _link(reader, writer, search), OwnStack(search)
-    with closing(writer), suppress(StackLost, RestoreFailed):
-        await search.prepare()
-        search.tally.take()  # The first stack has counted the same.
-        await link.send((number, own.outline))
-        while isinstance(order := await link.receive(), Batch):
-            await link.send(await own.run(order))
-        own.count_left_out(order.groups)
-        tally, checks = search.tally.take(), search.runner.invariants
-        # Whether a write has had its overlaps is for the first stack to say.
-        search.tally.overlapped.update(search.runner.session.writes)
-        seen = conclusion.observations()
-        await link.send(
-            _Account(tally, seen, checks.held, checks.undecided, checks.broken, checks.in_series)
-        )
+        raise StackLost from None
+    prepared = asyncio.Event()
+    prepared.set()
+    return _link(reader, writer, search, prepared)
 
 
-def _link(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, search: Search) -> StackLink:
-    return StackLink(reader, writer, search.runner.session.entries, search.incidents.faults)
+def _take_account(search: Search, conclusion: Conclusion) -> _Account:
+    tally, checks = search.tally.take(), search.runner.invariants
+    # Whether a write has had its overlaps is for the first stack to say.
+    search.tally.overlapped.update(search.runner.session.writes)
+    seen = conclusion.observations()
+    return _Account(tally, seen, checks.held, checks.undecided, checks.broken, checks.in_series)
+
+
+def _link(
+    reader: asyncio.StreamReader,
+    writer: asyncio.StreamWriter,
+    search: Search,
+    prepared: asyncio.Event,
+) -> StackLink:
+    entries = search.runner.session.entries
+    return StackLink(reader, writer, entries, search.incidents.faults, prepared)

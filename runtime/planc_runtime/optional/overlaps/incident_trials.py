@@ -19,7 +19,7 @@ from planc_runtime.optional.overlaps.answers import is_broken, is_throttled
 from planc_runtime.optional.overlaps.broken_reads import distinct
 from planc_runtime.optional.overlaps.changes import Aspect, Place, tables_at
 from planc_runtime.optional.overlaps.incident_timing import OUTAGE, IncidentTiming
-from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR, Incidents
+from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR, Incidents, LostJob, NoRecovery
 from planc_runtime.optional.overlaps.interruption_trials import Interruptions
 from planc_runtime.optional.overlaps.job_claims import busy_moment
 from planc_runtime.optional.overlaps.lost_jobs import undone
@@ -197,7 +197,8 @@ class IncidentTrials(Interruptions):
     ) -> list[Alarm]:
         runner, run = self._runner, alarm.run
         alarms = await self._judge(alarm)
-        if self._incidents.unrecoverable.intersection(nodes):
+        recoveries = {NoRecovery(node.machine) for node in nodes}
+        if recoveries & self._incidents.failed_waits:
             # That is reported already, and waiting for it again would cost a minute per write.
             await self._restart_all()
         if old_view and self._is_acknowledged(run) and not any(each.fails for each in alarms):
@@ -223,7 +224,7 @@ class IncidentTrials(Interruptions):
             failure = await self._await_other_writes(alarm, others)
         if failure:
             if runner.is_patient:
-                self._incidents.unrecoverable.update(nodes)
+                self._incidents.failed_waits |= recoveries
             await self._restart_all()
             alarms.append(failure)
         return alarms
@@ -314,16 +315,16 @@ class IncidentTrials(Interruptions):
             return []
         # A job that is left behind would disturb the next trial, so no attempt may be hasty.
         may_come = bool(self._services.uncalled_by([self._entry.call]))
-        job = self._entry.late.tables, _crashes_worker(alarm.trial)
+        job = LostJob(self._entry.late.tables, _crashes_worker(alarm.trial))
         if self._runner.is_patient:
             observer.clear()
             run = await self._after_repairs(run, first)
             may_come |= bool(named_in(observer.statements, run.change.tables))
         if may_come and self._undone_job(run):
-            is_known = job in self._incidents.lost_jobs
+            is_known = job in self._incidents.failed_waits
             run = await self._after_job(run, OUTAGE if is_known else LONGEST_REPAIR)
             if self._undone_job(run):
-                self._incidents.lost_jobs.add(job)
+                self._incidents.failed_waits.add(job)
         if (difference := self._difference(run)) is None:
             repaired = replace(alarm, kind=Advisory.REPAIRED, places=first.places)
             return [repaired] if self._runner.is_patient else []

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -28,18 +29,31 @@ LONGEST_REPAIR = 90.0
 """Seconds in which a job must be done again, or a cache expire. Many leases last a minute."""
 
 
+class NoRecovery(NamedTuple):
+    machine: str
+    """The service has stayed broken after its absence."""
+
+
+class LostJob(NamedTuple):
+    tables: frozenset[str]
+    has_worker_crashed: bool
+
+
+class StaleRead(NamedTuple):
+    read: Entry
+
+
+FailedWait = NoRecovery | LostJob | StaleRead
+"""What a trial has awaited in vain. Such a wait is too long to be repeated in each trial."""
+
+
 @dataclass(slots=True)
 class Incidents:
     faults: Sequence[Fault]
     services: Services
     versions: VersionBuilder
     context: EvalContext
-    unrecoverable: set[ClusterNode] = field(default_factory=set)
-    """The nodes after whose absence the service is known to stay broken."""
-    lost_jobs: set[tuple[frozenset[str], bool]] = field(default_factory=set)
-    """The tables of the jobs that have been awaited in vain, and whether their worker crashed."""
-    stale_reads: set[Entry] = field(default_factory=set)
-    """The same for reads. Such a wait is too long to be repeated in each trial."""
+    failed_waits: set[FailedWait] = field(default_factory=set)
 
     recovered: set[tuple[int, bool, bool]] = field(default_factory=set)
     """The kinds of trial after which all writes of the block have worked again."""

@@ -26,7 +26,7 @@ from planc_runtime.optional.overlaps.commits import Commits
 from planc_runtime.optional.overlaps.expected_commits import Effect, ExpectedCommits, await_jobs
 from planc_runtime.optional.overlaps.kept_watch import IdleWatch
 from planc_runtime.optional.overlaps.ledger import CommittedChange, Kind, Ledger, Recording
-from planc_runtime.optional.overlaps.periodic_writes import PeriodicWrites
+from planc_runtime.optional.overlaps.periodic_writes import LONGEST_PERIOD, PeriodicWrites
 from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
 from planc_runtime.optional.overlaps.sql_traces import mentions, named_in
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start
@@ -36,6 +36,8 @@ from planc_vocabulary.overlaps import JOB_WINDOW
 
 LONGEST_DELAY = 5.5
 """The window in a system with a worker, and after the last write. Some queues poll every 5 s."""
+BRIEF_WATCH = 1.2
+"""The seconds for which a further stack watches while the first one has seen no slow work."""
 _COINCIDENCE = 0.1
 """The chance of a periodic write during a request below which two such writes in a row are no
 coincidence.
@@ -80,6 +82,10 @@ class JobFinder:
     """The calls of which a replay knows that they have no job."""
     prompt_on_first_stack: Callable[[], Collection[str]] = tuple
     """Returns the same for a further stack, once the first has followed its writes."""
+    may_watch_briefly: Callable[[], bool] = lambda: False
+    """Whether this is a further stack, which leaves the long watches to the first."""
+    on_slow_work: Callable[[], None] = lambda: None
+    """It is called for a change that a brief watch may miss."""
     may_hurry: bool = False
     """Whether one `LateWorkWatch` after the block may take the place of each write's window."""
     hurried: dict[Entry, float] = field(default_factory=dict)
@@ -123,11 +129,15 @@ class JobFinder:
             window = CLOCK_STEP if _has_whole_seconds(recording) else 0.0
         elif write.call.name in self.prompt_on_first_stack():
             window = CLOCK_STEP
+        elif self.may_watch_briefly():
+            window = BRIEF_WATCH
         else:
             self._last_write, window = write, self.window_of(write)
         left = recording.answered + window - self.ledger.observer.now()
         await recording.follow(left)
         self.seconds += max(0.0, left)
+        if any(each.time > recording.first_read + BRIEF_WATCH for each in recording.changes):
+            self.on_slow_work()
 
     def look_closer(self) -> None:
         """Follow each write from now on. Raises NeedsCloserLook if that is too late for one."""
@@ -163,6 +173,8 @@ class JobFinder:
             await recording.follow(left)
             self.seconds += max(0.0, left)
             self._after_last_write = recording.changes
+            if recording.changes:
+                self.on_slow_work()
             await self._watch_idle_if_needed(self._quiet_time(self._last_write))
 
     def _quiet_time(self, last_write: Entry) -> float:
@@ -199,6 +211,9 @@ class JobFinder:
         self, places: Iterable[Place], statements: Sequence[SqlStatement], writes: Sequence[Entry]
     ) -> bool:
         """Watch the idle system if a trial has an unknown commit, which may be a slow timer's."""
+        if self.idle_watch and not self._has_watched_idle and (earlier := self._fitting_watch()):
+            # The first stack has ended the watch of which this one has made only the beginning.
+            self.periodic_writes, self._has_watched_idle = earlier.periodic_writes, True
         unknown = parts_of(places) - _parts_of_writes(writes) - self._watched
         known = self._committed(each for write in writes for each in write.statements)
         if not unknown and (self._has_watched_idle or self._committed(statements) <= known):
@@ -227,6 +242,12 @@ class JobFinder:
             if not any(e.call.name == job.call and job.table in e.late.tables for e in entries)
         ]
 
+    def outline(self, entries: Iterable[Entry]) -> object:
+        """Return what a brief watch must have shown, so that it is as good as this one."""
+        jobs = {each.position: (parts_of(each.late.places), each.late.commits) for each in entries}
+        timed = parts_of([*self.periodic_writes.places, *self.ledger.observer.relevance.timed])
+        return jobs, timed, set(self.unclaimed), set(self.beside_timer)
+
     def clusters_at_work(self, write: Entry) -> set[str]:
         """Return the clusters that have committed a change of a write or of its job."""
         own = self._own_changes(write) if write in self._first_runs else ()
@@ -236,17 +257,21 @@ class JobFinder:
     async def _watch_idle_if_needed(self, quiet: float = 0.0) -> None:
         # A run that follows fewer writes may be too short for the timers of an earlier one.
         has_timers = (known := self.earlier_watch()) is not None and known.periodic_writes.places
-        if self._has_watched_idle or not (has_timers or self._late_parts(PeriodicWrites())):
+        if self.idle_watch or not (has_timers or self._late_parts(PeriodicWrites())):
             return
         began, self.needs_closer_look = self.ledger.observer.now(), True
+        is_brief = self._fitting_watch() is None and self.may_watch_briefly()
         if self._fitting_watch() is None:
             self._after_last_write += await self.periodic_writes.watch(
-                self.ledger, quiet, is_needless=lambda: self._fitting_watch() is not None
+                self.ledger,
+                LONGEST_PERIOD - BRIEF_WATCH if is_brief else quiet,
+                is_needless=lambda: self._fitting_watch() is not None,
+                on_change=self.on_slow_work,
             )
         if earlier := self._fitting_watch():
             self.periodic_writes = earlier.periodic_writes
         self.idle_watch = IdleWatch(self.periodic_writes, self._late_parts(self.periodic_writes))
-        self._has_watched_idle = True
+        self._has_watched_idle = not is_brief
         self.seconds += self.ledger.observer.now() - began
         for entry in self._first_runs:
             self._attribute(entry, self._first_commits(entry))

@@ -27,6 +27,8 @@ class Watched(NamedTuple):
     idle: IdleWatch | None = None
     prompt_calls: Sequence[str] = ()
     """The names of the calls without a job."""
+    has_slow_work: bool = False
+    """Whether a job or a timer has come so late that a brief watch may miss it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,9 +41,8 @@ class KeptWatch:
         with suppress(OSError, ValueError, TypeError, KeyError):
             data = json.loads(self.file.read_bytes())
             idle = _idle_watch(data["idle"]) if data["idle"] else None
-            return Watched(
-                bool(data["needs_closer_look"]), idle, list(map(str, data["prompt_calls"]))
-            )
+            prompt, is_slow = list(map(str, data["prompt_calls"])), bool(data.get("has_slow_work"))
+            return Watched(bool(data["needs_closer_look"]), idle, prompt, is_slow)
         return None
 
     def idle_watch(self) -> IdleWatch | None:
@@ -51,6 +52,10 @@ class KeptWatch:
     def has_seen_nothing(self) -> bool:
         watched = self.read()
         return watched is not None and not watched.needs_closer_look
+
+    def has_slow_work(self) -> bool:
+        watched = self.read()
+        return watched is not None and watched.has_slow_work
 
     def prompt_calls(self) -> Sequence[str]:
         watched = self.read()

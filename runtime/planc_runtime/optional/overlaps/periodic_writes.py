@@ -53,7 +53,11 @@ class PeriodicWrites:
 
     @spends(Phase.WATCH)
     async def watch(
-        self, ledger: Ledger, quiet: float = 0.0, is_needless: Callable[[], bool] = lambda: False
+        self,
+        ledger: Ledger,
+        quiet: float = 0.0,
+        is_needless: Callable[[], bool] = lambda: False,
+        on_change: Callable[[], None] = lambda: None,
     ) -> list[CommittedChange]:
         """Learn from the idle system, and return the changes that did not recur.
 
@@ -62,6 +66,7 @@ class PeriodicWrites:
         recording = await ledger.from_now()
         await recording.follow(LONGEST_PERIOD - quiet, until=is_needless)
         if recording.changes:
+            on_change()
             await recording.follow(quiet, until=is_needless)
         first = list(recording.changes)
 

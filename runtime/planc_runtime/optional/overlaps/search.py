@@ -59,8 +59,9 @@ class Search:
     writes: list[Entry] = field(default_factory=list)
     """Those that can be repeated."""
     subjects: list[Subject] = field(default_factory=list)
-    planned: list[list[Rank]] = field(default_factory=list)
-    """The ranks of each subject's trials before any of them has run."""
+    stops_at_failure: bool = False
+    is_stopped: bool = False
+    """Whether a failure has left the remaining trials out."""
     _with_references: set[Subject] = field(default_factory=set)
     _harmed: set[Subject] = field(default_factory=set)
 
@@ -72,11 +73,10 @@ class Search:
         self.writes = list(runs)
         self.subjects = await subjects.without_incidents(runs)
         self.subjects += subjects.with_incidents(self.incidents, runs)
+
+    async def needless_trials(self) -> list[tuple[Subject, Trial]]:
         needless = await needless_incidents(self.runner, self.incidents, self.subjects)
-        for subject, trials in needless.items():
-            self._list(subject, trials, trial_list.NOT_NEEDED)
-            subject.pending[:] = [each for each in subject.pending if each not in trials]
-        self.planned = [[trial.rank for trial in each.pending] for each in self.subjects]
+        return [(subject, trial) for subject, trials in needless.items() for trial in trials]
 
     async def at_limit(self, entry: Entry) -> list[Subject]:
         return await self._chooser().at_limit(entry, self.writes)
@@ -93,6 +93,9 @@ class Search:
 
     async def _run_rounds(self, began: float, time: float) -> None:
         await self.prepare()
+        for subject, trial in await self.needless_trials():
+            self._list(subject, [trial], trial_list.NOT_NEEDED)
+            subject.pending.remove(trial)
         now, subjects = self.runner.observer.now, self.subjects
         # The first runs of a slow service must not leave the trials without any time.
         end = max(began + time, now() + time / 2)
@@ -105,14 +108,14 @@ class Search:
             await self.try_rounds(subjects, [each], ends[each])
         await self.try_rounds(subjects, [Round.SECOND, Round.FURTHER], ends[Round.FURTHER])
         untried = [each for each in self.writes if not self.loses_own_updates(each, self.alarms)]
-        while untried and now() < ends[Round.LIMITS] and not self._has_replayed():
+        while untried and now() < ends[Round.LIMITS] and not self._has_ended():
             subjects += await self.at_limit(untried.pop(0))
             await self.try_rounds(subjects, [Round.FIRST], end)
             await self.try_rounds(subjects, [Round.SECOND], ends[Round.LIMITS])
         await self.try_rounds(subjects, [Round.SECOND, Round.FURTHER], ends[Round.LIMITS])
         await self.try_rounds(subjects, [Round.INCIDENTS, Round.CRASHES, Round.RESTARTS], end)
         await self.try_rounds(subjects, list(Round), end)
-        if self._has_replayed():
+        if self._has_ended():
             return
         self.tally.left_out += len(untried)
         self.count_left_out(subjects, list(Round))
@@ -140,7 +143,7 @@ class Search:
     ) -> None:
         """Run the trials of some rounds, the best first. `most` limits the round `FURTHER`."""
         further_trials = 0
-        while self.runner.observer.now() < end and not self._has_replayed():
+        while self.runner.observer.now() < end and not self._has_ended():
             if further_trials == most:
                 rounds = [each for each in rounds if each is not Round.FURTHER]
             trials = [
@@ -224,8 +227,15 @@ class Search:
         findings = findings_among(self.alarms, self.block.known)
         return any(line is None and not alarm.is_undecided for alarm, line in findings)
 
-    def _has_replayed(self) -> bool:
-        return bool(self.selection) and self.has_new_finding()
+    def stops_after(self, alarms: Sequence[Alarm]) -> bool:
+        """Stop the search if one failure is enough, and no further trial could excuse it."""
+        if self.stops_at_failure:
+            in_series, known = self.runner.invariants.in_series, self.block.known
+            self.is_stopped |= bool(in_series) or any(e.must_fail(known) for e in alarms)
+        return self.is_stopped
+
+    def _has_ended(self) -> bool:
+        return self.stops_after(self.alarms) or (bool(self.selection) and self.has_new_finding())
 
     async def _attempt(self, subject: Subject, trial: Trial) -> list[Alarm]:
         """Return the alarms that need a confirmation. An invariant that stays false needs none."""

@@ -28,6 +28,13 @@ class StackLink:
     writer: asyncio.StreamWriter
     entries: Mapping[int, Entry]
     incidents: Sequence[Fault]
+    prepared: asyncio.Event
+    """Until it is set, the entries may be missing or change, so a message that names one waits."""
+
+    async def ask(self, message: object) -> Any:
+        """Raises StackLost."""
+        await self.send(message)
+        return await self.receive()
 
     async def send(self, message: object) -> None:
         """Raises StackLost."""
@@ -46,9 +53,17 @@ class StackLink:
             data = await read_frame(self.reader)
         except (OSError, EOFError):
             raise StackLost from None
-        logins, message = _Unpickler(io.BytesIO(data), self).load()
+        try:
+            logins, message = _Unpickler(io.BytesIO(data), self).load()
+        except _TooEarly:
+            await self.prepared.wait()
+            logins, message = _Unpickler(io.BytesIO(data), self).load()
         SECRETS.add_login(logins)
         return message
+
+
+class _TooEarly(Exception):
+    """A message names a call, and this stack is still watching for jobs."""
 
 
 class _Pickler(pickle.Pickler):
@@ -82,4 +97,6 @@ class _Unpickler(pickle.Unpickler):
         kind, position = pid
         if kind == "incident":
             return self._link.incidents[position]
+        if not self._link.prepared.is_set():
+            raise _TooEarly
         return self._link.entries[position]

@@ -10,7 +10,7 @@ from planc_runtime.engine.stopwatch import spends
 from planc_runtime.optional.overlaps.broken_reads import distinct
 from planc_runtime.optional.overlaps.cache_entries import CacheEntries
 from planc_runtime.optional.overlaps.changes import change_between
-from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR, Incidents
+from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR, Incidents, StaleRead
 from planc_runtime.optional.overlaps.runs import Runner
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
 from planc_runtime.optional.overlaps.views import Telltale, View, Views, telltales
@@ -80,13 +80,13 @@ class StaleReads:
                 break
             last = stale[0]
             if (waited := now() - began) > _BRIEF:
-                is_known = last.read in incidents.stale_reads
+                is_known = StaleRead(last.read) in incidents.failed_waits
                 left = LONGEST_REPAIR - waited
                 expires = await self._entries.expires_within(stage, last.read, left)
                 if expires and all(each.read is last.read for each in stale):
                     break
                 if is_known or left < 0:
-                    incidents.stale_reads.add(last.read)
+                    incidents.failed_waits.add(StaleRead(last.read))
                     lifetime = await self._entries.seconds_left(stage, last.read)
                     return Lag(last._replace(seconds_left=lifetime), has_ended=False)
             await asyncio.sleep(_POLL)

@@ -189,6 +189,11 @@ class Alarm:
         own = (e for e in known if e.harm is self.kind and e.call == self.culprit.call.name)
         return next((each for each in own if each.table in (None, *self.tables)), None)
 
+    def must_fail(self, known: Sequence[KnownHarm]) -> bool:
+        """Return False also if a later alarm may show that an `xfail` line covers this one."""
+        may_be_known = any(self.kind in (each.harm, Harm.NOT_SERIAL) for each in known)
+        return self.fails and not (self.is_undecided or may_be_known)
+
     def without_allowed(self, rules: Sequence[CallRule]) -> Alarm | None:
         """Unlike an `xfail` line, an `allow` line for one table leaves the harm in the others."""
         calls = self.calls if self.kind in _OF_BOTH_CALLS else [self.culprit.call.name]

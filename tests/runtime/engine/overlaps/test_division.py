@@ -13,7 +13,7 @@ import pytest
 from planc_runtime.engine.stack_pool import StackPool
 from planc_runtime.optional.overlaps.changes import Aspect, Place
 from planc_runtime.optional.overlaps.division import Division, StackLost
-from planc_runtime.optional.overlaps.fixed_set import FixedSet, OwnStack
+from planc_runtime.optional.overlaps.fixed_set import FixedSet, OwnStack, merged_alarms
 from planc_runtime.optional.overlaps.further_stacks import FirstStack
 from planc_runtime.optional.overlaps.search import Search
 from planc_runtime.optional.overlaps.trials import Alarm, Method, Rank, Round, Tally, Trial
@@ -52,18 +52,17 @@ class Stack(OwnStack):
     def __init__(self, seed, number, batches):
         runner = MagicMock(observer=MagicMock(now=lambda: 0.0))
         runner.observer.relevance.bookkeeping.is_secondary = lambda _: False
-        search = Search(runner, None, (), Mock(rules=(), known=()), None)
+        search = Search(runner, None, (), Mock(rules=(), known=()), Mock())
         self.log, self._batches, pace = set(), batches, Random(f"{seed} pace {number}")
         search.subjects = [Subject(seed, each, self.log, pace) for each in range(12)]
-        search.planned = [[trial.rank for trial in each.pending] for each in search.subjects]
         super().__init__(search)
 
-    async def run(self, batch):
+    async def run(self, batch, failed_waits):
         if not self._batches:
             self.log.clear()
             raise StackLost
         self._batches -= 1
-        return await super().run(batch)
+        return await super().run(batch, failed_waits)
 
 
 def explore(seed, lives):
@@ -72,12 +71,11 @@ def explore(seed, lives):
 
     async def run():
         division = Division(stacks[0], lambda: None)
-        for each in stacks[1:]:
+        for each in stacks:
             division.add(each)
-        fixed_set = FixedSet(stacks[0].search, division)
-        await fixed_set.run_sure_trials()
-        await fixed_set.run_the_rest()
-        return [(each.run.number, each.trial.rank) for each in fixed_set.alarms]
+        await division.run(FixedSet(stacks[0].search, await stacks[0].plan()))
+        alarms = merged_alarms((), division.results.values())
+        return [(each.run.number, each.trial.rank) for each in alarms]
 
     alarms = asyncio.run(run())
     assert all(stack.log for stack, life in zip(stacks[1:], lives, strict=True) if life == 1000)
@@ -88,6 +86,8 @@ def explore(seed, lives):
 @pytest.mark.parametrize("lives", [[1000], [1000] * 3, [1000] * 14, [0], [2, 1000], [9]])
 def test_the_trials_and_the_alarms_are_those_of_one_stack(seed, lives, monkeypatch):
     monkeypatch.setattr(Search, "_repeats_for_timer", AsyncMock(return_value=False))
+    monkeypatch.setattr(Search, "needless_trials", AsyncMock(return_value=[]))
+    monkeypatch.setattr(Search, "count_left_out", Mock())
     trials, alarms = explore(seed, [])
 
     assert alarms

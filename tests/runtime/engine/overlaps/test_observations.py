@@ -121,7 +121,7 @@ def new_search():
         None,
         (),
         Mock(rules=(), known=(), incidents=()),
-        None,
+        Mock(),
     )
 
 
