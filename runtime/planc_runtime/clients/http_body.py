@@ -13,6 +13,7 @@ from planc_runtime.clients.http_parser import CutResponse, HttpResponse
 from planc_runtime.clients.issued_tokens import tokens_in, tokens_in_headers
 from planc_runtime.interfaces.exact_json import DECODER, parse_json
 from planc_runtime.interfaces.http_headers import Headers
+from planc_runtime.plan.page_text import UTF_8, in_charset
 from planc_runtime.plan.scope import BodyTruncated
 from planc_runtime.plan.undecodable_body import CUT_BY_FAULT, Undecodable
 from planc_runtime.results.known_secrets import SECRETS
@@ -56,7 +57,7 @@ def fields_of(response: HttpResponse, used_names: frozenset[str] | None = None) 
         fields |= dict.fromkeys(sorted(wanted), content)
         return fields | _whole_json(response) if "json" in wanted else fields
     if "text" in wanted:
-        fields["text"] = content.decode(_charset(response.headers, content) or "utf-8", "replace")
+        fields["text"] = _text(response.headers, content)
     if "json" in wanted:
         try:
             fields["json"] = _parsed(content, response.headers)
@@ -89,7 +90,7 @@ def lossy_fields(
     says that checkers read the value; then any body that is not JSON has no `json`.
     """
     text = fields.get("text")
-    has_replacements = type(text) is str and "\ufffd" in text
+    has_replacements = isinstance(text, str) and "\ufffd" in text
     lacks_json = fields.get("json", False) is None
     if not (has_replacements or lacks_json) or not 200 <= response.status < 300:
         return {}
@@ -98,7 +99,7 @@ def lossy_fields(
     lossy = {}
     if has_replacements and (charset := _charset(response.headers, content)):
         try:
-            content.decode(charset)
+            _decoded(content, charset)
         except UnicodeError:
             lossy["text"] = Undecodable(f"it is not valid {charset}")
     if lacks_json and content.strip() and (is_data or _claims_json(response.headers, content)):
@@ -160,25 +161,63 @@ def _inflated(data: bytes, window: int) -> bytes:
     return bytes(result)
 
 
+def _text(headers: Mapping[str, str], content: bytes) -> str:
+    charset = _charset(headers, content) or UTF_8
+    text = _decoded(content, charset, "replace")
+    return in_charset(text.removeprefix("\ufeff"), charset) if _is_page(headers, content) else text
+
+
+def _decoded(content: bytes, charset: str, errors: str = "strict") -> str:
+    # Only Python's codec for UTF-16 follows a byte order mark.
+    if charset not in (UTF_8, "utf-16"):
+        from planc_runtime.plan.charsets import decoded, first_known
+
+        if known := first_known([charset]):
+            return decoded(content, known, errors)
+    return content.decode(charset, errors)
+
+
+def _is_page(headers: Mapping[str, str], content: bytes) -> bool:
+    """Without a type, a browser takes markup for HTML."""
+    kind = _media_type(headers)
+    return kind.endswith(("html", "/xml", "+xml")) if kind else content.lstrip().startswith(b"<")
+
+
 def _charset(headers: Mapping[str, str], content: bytes) -> str | None:
-    """Return the charset that the Content-Type or a byte order mark declares."""
-    declared = _declared_charset(headers.get("content-type", ""))
-    if declared or not content.startswith(_ANY_WIDE_MARK):
-        return declared
+    """Return the charset of a page, or that which a header or a byte order mark declares."""
+    label = _label(headers.get("content-type", ""))
+    if _is_page(headers, content):
+        if label == UTF_8 and not content.startswith(_ANY_WIDE_MARK):
+            return label
+        from planc_runtime.plan.charsets import charset_of_page
+
+        return charset_of_page(content, label, is_xml=_media_type(headers).endswith("xml"))
+    if _is_charset(label):
+        return label
     return next((name for mark, name in _WIDE_MARKS if content.startswith(mark)), None)
 
 
 @lru_cache(maxsize=256)
-def _declared_charset(content_type: str) -> str | None:
+def _label(content_type: str) -> str:
     message = Message()
     message["content-type"] = content_type
     try:
-        charset = message.get_content_charset()
+        return message.get_content_charset("")
+    except ValueError:
+        return ""
+
+
+@lru_cache(maxsize=256)
+def _is_charset(label: str) -> bool:
+    try:
         # Python also has codecs that are not charsets, such as hex and idna.
-        b"\xff".decode(charset or "utf-8", "replace")
+        return bool(label and _decoded(b"\xff", label, "replace"))
     except (LookupError, ValueError):
-        return None
-    return charset
+        return False
+
+
+def _media_type(headers: Mapping[str, str]) -> str:
+    return headers.get("content-type", "").partition(";")[0].strip().lower()
 
 
 def _parsed(content: bytes, headers: Mapping[str, str]) -> Any:
@@ -198,9 +237,9 @@ def _parsed(content: bytes, headers: Mapping[str, str]) -> Any:
     except ValueError:
         if (charset := _charset(headers, content)) is None:
             raise
-    return parse_json(content.decode(charset))
+    return parse_json(_decoded(content, charset))
 
 
 def _claims_json(headers: Mapping[str, str], content: bytes) -> bool:
-    media_type = headers.get("content-type", "").partition(";")[0].strip().lower()
+    media_type = _media_type(headers)
     return media_type.endswith(("/json", "+json")) or content.lstrip()[:1] in (b"{", b"[")

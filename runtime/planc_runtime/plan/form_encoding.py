@@ -8,6 +8,7 @@ from urllib.parse import quote_plus
 
 from planc_runtime.plan.compound_expr import Call, Record
 from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.page_text import FieldValue
 from planc_runtime.plan.value_formatting import as_text
 
 _IN_QUOTES = str.maketrans({'"': "%22", "\r": "%0D", "\n": "%0A"})
@@ -35,7 +36,26 @@ def _encoded(name: str, encode: Callable[[Any], str], fields: Any) -> Expr:
     )
 
 
-def _entries(fields: Any) -> Iterator[tuple[str, Any]]:
+def _entries(fields: Any) -> list[tuple[str, Any]]:
+    """A form with a field from a page is sent in that page's charset."""
+    entries = list(_pairs(fields))
+    for _, each in entries:
+        if type(each) is FieldValue:
+            return [(_as_bytes(k, each.charset), _as_bytes(v, each.charset)) for k, v in entries]
+    return entries
+
+
+def _as_bytes(value: Any, charset: str) -> Any:
+    """Return a text whose UTF-8, with surrogate escapes, is its encoding in a charset."""
+    from planc_runtime.plan.charsets import encoded
+
+    # A text with such escapes already stands for bytes, as one from a recording does.
+    if not isinstance(value, str) or any("\udc80" <= each <= "\udcff" for each in value):
+        return value
+    return encoded(value, charset).decode(errors="surrogateescape")
+
+
+def _pairs(fields: Any) -> Iterator[tuple[str, Any]]:
     """Yield the fields of one record or several. A list repeats its name, and none omits it."""
     for record in fields if isinstance(fields, list | tuple) else [fields]:
         if not isinstance(record, Mapping):

@@ -12,6 +12,8 @@ from functools import cached_property
 
 from selectolax.lexbor import LexborHTMLParser, LexborNode
 
+from planc_runtime.plan.page_text import charset_of, in_charset
+
 _FORM_PARTS = "form, input, select, textarea, button"
 _FORM_TAG = re.compile(r"<(?:/form|form|input|select|textarea|button)(?=[\t\n\f\r />])", re.I)
 _OFFSET = "planc-offset"
@@ -69,9 +71,10 @@ class Document:
     """A page as a browser has it before any script has run."""
 
     def __init__(self, text: str, *, scripting: bool = True) -> None:
+        self.charset = charset_of(text)
         self._text = text
         self._scripting = scripting
-        self._tree = LexborHTMLParser(text, scripting=scripting)
+        self._tree = LexborHTMLParser(str(text), scripting=scripting)
         self._variants: dict[bool, Document] = {}
 
     @property
@@ -88,6 +91,10 @@ class Document:
         return list(dict.fromkeys(map(Element, self._tree.css(css))))
 
     @cached_property
+    def by_id(self) -> dict[str, Element]:
+        return {each.attributes["id"]: each for each in reversed(self.find("[id]:not([id=''])"))}
+
+    @cached_property
     def open_forms(self) -> dict[Element, Element]:
         """The form that was open at the start tag of each field. It need not be an ancestor.
 
@@ -95,7 +102,7 @@ class Document:
         a form has its offset, and so shows which of them are tags, and not text in a script.
         """
         marked = LexborHTMLParser(
-            _FORM_TAG.sub(_with_offset, self._text), scripting=self._scripting
+            _FORM_TAG.sub(_with_offset, str(self._text)), scripting=self._scripting
         )
         tags: list[tuple[int, Element | None]] = [
             (int(copy.attributes.get(_OFFSET) or 0), element)
@@ -121,7 +128,9 @@ class Document:
         if with_inert not in self._variants:
             lacks_table = self.is_fragment and _TABLE_PART.search(self._text)
             prefix = "<table>" if lacks_table and "<table" not in self._text.lower() else ""
-            variant = Document(prefix + self._text, scripting=not with_inert)
+            variant = Document(
+                in_charset(prefix + self._text, self.charset), scripting=not with_inert
+            )
             variant._fill_forms()
             if with_inert:
                 variant._fill_templates()

@@ -1,40 +1,58 @@
-"""The fields of the forms in an HTML page, such as a CSRF token, by the rules of the standard."""
+"""What a browser submits for the forms of an HTML page, such as a CSRF token."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
-from itertools import pairwise
 
+from planc_runtime.plan.charsets import first_known, for_forms, official_name
+from planc_runtime.plan.html_controls import (
+    BUTTON_TYPES,
+    FIELDS,
+    checked_boxes,
+    controls,
+    form_of,
+    is_disabled,
+    is_disabled_choice,
+    selected_options,
+    type_of,
+)
 from planc_runtime.plan.html_elements import Document, Element
+from planc_runtime.plan.html_input_values import SPACES, input_value
 from planc_runtime.plan.html_text import with_crlf
+from planc_runtime.plan.page_text import FieldValue, in_charset
 
 _ENCODING_FIELD = "_charset_"
 """A browser sends the encoding of the form as the value of a hidden field with this name."""
-_FOREIGN = frozenset({"svg", "math"})
-_HTML_IN_FOREIGN = frozenset({"foreignobject", "desc", "title", "mi", "mo", "mn", "ms", "mtext"})
 
 
 def field_value(text: str, name: str) -> str | None:
-    """Return the value of the first field with a name, or None if the page has none.
+    """Return the first value that a browser submits under a name, or None. Raises ValueError.
 
-    Among radio buttons, the checked one counts. A field in a `template` or a `noscript` counts
-    only if there is no other.
+    If no field has the name, a `meta` counts, and then the content of `template` and `noscript`.
     """
-    page = Document(text)
-    value = _first_value(page, name)
-    return _first_value(page.as_written(with_inert=True), name) if value is None else value
+    for page in _readings(Document(text)):
+        named = [each for each in controls(page, FIELDS) if each.attributes.get("name") == name]
+        if named:
+            checked = set(checked_boxes(page))
+            sent = (e for e in named if e in checked or type_of(e) not in ("checkbox", "radio"))
+            enabled = (each for each in sent if not is_disabled(each))
+            return next((value for each in enabled for value in _submitted(page, each)), None)
+        for meta in page.find("meta[name]"):
+            if meta.attributes["name"] == name:
+                return meta.attributes.get("content", "")
+    return None
+
+
+def _readings(page: Document) -> Iterator[Document]:
+    yield page
+    yield page.as_written(with_inert=True)
 
 
 def controls_of(page: Document, form: Element) -> Iterator[Element]:
     """Yield the enabled fields and buttons that belong to a form."""
-    with_id = {each.attributes["id"]: each for each in reversed(page.find("[id]:not([id=''])"))}
-    for each in page.find("input, select, textarea, button"):
-        if "form" in each.attributes:
-            owner = with_id.get(each.attributes["form"])
-        else:
-            around = (outer for outer in each.ancestors() if outer.tag == "form")
-            owner = page.open_forms.get(each) or next(around, None)
-        if owner == form and not _is_disabled(each) and not _is_foreign(each):
+    for each in controls(page, f"{FIELDS}, button"):
+        if form_of(page, each) == form and not is_disabled(each):
             yield each
 
 
@@ -42,46 +60,30 @@ def hidden_values(page: Document, form: Element) -> dict[str, str | list[str]]:
     """Return the hidden fields that a browser submits with a form. A list is a repeated name."""
     found: dict[str, list[str]] = {}
     for each in controls_of(page, form):
-        name, kind = each.attributes.get("name"), each.attributes.get("type", "")
-        if name and each.tag == "input" and kind.lower() == "hidden":
-            value = "UTF-8" if name.lower() == _ENCODING_FIELD else each.attributes.get("value", "")
-            found.setdefault(with_crlf(name), []).append(with_crlf(value))
+        if (name := each.attributes.get("name")) and type_of(each) == "hidden":
+            found.setdefault(with_crlf(name), []).extend(_submitted(page, each))
     return {name: values if values[1:] else values[0] for name, values in found.items()}
 
 
-def _is_disabled(control: Element) -> bool:
-    """A disabled `fieldset` disables everything in it, except for its first `legend`."""
-    return "disabled" in control.attributes or any(
-        outer.tag == "fieldset"
-        and "disabled" in outer.attributes
-        and not (inner.tag == "legend" and inner.position == 1)
-        for inner, outer in pairwise((control, *control.ancestors()))
-    )
+def _submitted(page: Document, field: Element) -> list[str]:
+    """Return the values of a field that is enabled and, if it is a box, checked."""
+    form, kind = form_of(page, field), type_of(field)
+    accepted = form.attributes.get("accept-charset", "") if form else ""
+    charset = for_forms(first_known(accepted.replace(",", " ").split()) or page.charset)
+    if kind in BUTTON_TYPES:
+        values = []
+    elif kind == "select":
+        values = [_option_value(e) for e in selected_options(field) if not is_disabled_choice(e)]
+    elif kind == "textarea":
+        values = [field.node.text()]
+    elif kind == "hidden" and field.attributes["name"].lower() == _ENCODING_FIELD:
+        values = [official_name(charset)]
+    else:
+        values = [input_value(field)]
+    return [in_charset(with_crlf(each), charset, FieldValue) for each in values]
 
 
-def _is_foreign(control: Element) -> bool:
-    """An `input` in an image or a formula is no field."""
-    borders = (e.tag for e in control.ancestors() if e.tag in _FOREIGN or e.tag in _HTML_IN_FOREIGN)
-    return next(borders, "") in _FOREIGN
-
-
-def _first_value(page: Document, name: str) -> str | None:
-    named = page.find("input[name], meta[name], textarea[name], select[name]")
-    fields = [each for each in named if each.attributes["name"] == name]
-    values = map(_value, sorted(fields, key=_is_unchecked_radio))
-    return next((each for each in values if each is not None), None)
-
-
-def _is_unchecked_radio(field: Element) -> bool:
-    return field.attributes.get("type", "").lower() == "radio" and "checked" not in field.attributes
-
-
-def _value(field: Element) -> str | None:
-    if field.tag == "textarea":
-        return field.node.text()
-    if field.tag != "select":
-        return field.attributes.get("content" if field.tag == "meta" else "value", "")
-    options = [each for each in field.descendants() if each.tag == "option"]
-    selected = [each for each in options if "selected" in each.attributes]
-    enabled = [each for each in options if "disabled" not in each.attributes]
-    return next((each.attributes.get("value", each.text) for each in selected or enabled), None)
+def _option_value(option: Element) -> str:
+    texts = (each for each in option.node.traverse(include_text=True) if each.is_text_node)
+    label = "".join(each.text() for each in texts if each.parent and each.parent.tag != "script")
+    return option.attributes.get("value", re.sub(f"[{SPACES}]+", " ", label).strip(" "))

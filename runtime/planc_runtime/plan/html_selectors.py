@@ -1,7 +1,7 @@
 """The CSS selectors with which a plan names a place in an HTML page.
 
-The parser's library runs them. This module adds `:contains()` and `::attr()`, and spells out what
-CSS would need escaped, such as `[wire:key=7]`.
+The parser's library runs them. This module adds `:contains()`, `::attr()` and the states of
+controls, and spells out what CSS would need escaped, such as `[wire:key=7]`.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ import re
 
 from selectolax.lexbor import SelectolaxError
 
+from planc_runtime.plan.html_controls import STATES
 from planc_runtime.plan.html_elements import Document, Element
 from planc_runtime.plan.html_forms import hidden_values
 
@@ -17,8 +18,11 @@ _QUOTED = r"""(?:"[^"]*"|'[^']*')"""
 _PART = re.compile(
     rf"""\\. | :contains\((?P<text>{_QUOTED})\) | (?P<quoted>{_QUOTED})
     | \[(?P<attribute>[\w:-]+)(?:(?P<operator>[$^*]?=)(?P<value>{_QUOTED}|[\w-]+))?\]
-    | (?P<sign>[.\#])(?P<name>-?\d[\w-]*)""",
+    | (?P<sign>[.\#])(?P<name>-?\d[\w-]*) | :(?P<pseudo>[\w-]*)""",
     re.VERBOSE,
+)
+_STRUCTURAL = re.compile(
+    r"is|where|not|has|root|(?:first|last|only|nth|nth-last)-(?:child|of-type)", re.IGNORECASE
 )
 _ATTRIBUTE = re.compile(r"::attr\(([\w:-]+)\)$")
 _NAMES_INERT = re.compile(r"(?<![\w.#=\[-])(?:template|noscript)(?![\w-])", re.IGNORECASE)
@@ -54,7 +58,7 @@ def _names_inert(selector: str) -> bool:
 
 
 def _select(page: Document, selector: str) -> list[Element]:
-    """The elements that a `:contains()` matches have an attribute while the selector runs."""
+    """The matches of a `:contains()` or a state have an attribute while the selector runs."""
     # CSS itself closes whatever is open at the end, which would hide a typo.
     rest = _PART.sub("", selector)
     if re.search("[\"']", rest) or any(rest.count(a) != rest.count(b) for a, b in ("[]", "()")):
@@ -62,8 +66,8 @@ def _select(page: Document, selector: str) -> list[Element]:
     marks = [
         (element.node, _mark(part))
         for part in _PART.finditer(selector)
-        if part["text"]
-        for element in _containing(page, part["text"][1:-1])
+        if _is_marked(part)
+        for element in _matching(page, part)
     ]
     for node, name in marks:
         node.attrs[name] = ""
@@ -76,6 +80,24 @@ def _select(page: Document, selector: str) -> list[Element]:
             del node.attrs[name]
 
 
+def _is_marked(part: re.Match[str]) -> bool:
+    is_state = part["pseudo"] is not None and not _STRUCTURAL.fullmatch(part["pseudo"])
+    return is_state or bool(part["text"])
+
+
+def _matching(page: Document, part: re.Match[str]) -> list[Element]:
+    if part["text"]:
+        return _containing(page, part["text"][1:-1])
+    if (find := STATES.get(part["pseudo"].lower())) is None:
+        # Within `:is()` or `:has()`, the parser would silently match nothing.
+        known = ", ".join(f":{each}" for each in STATES)
+        raise ValueError(
+            f"the selector {part.string!r} has `{part[0]}`, which planc cannot evaluate; "
+            f"test an attribute, or one of the states {known}"
+        )
+    return find(page)
+
+
 def _containing(page: Document, text: str) -> list[Element]:
     found, pending = [], [page.root]
     while pending:
@@ -86,11 +108,11 @@ def _containing(page: Document, text: str) -> list[Element]:
 
 
 def _mark(part: re.Match[str]) -> str:
-    return f"planc-contains-{part.start()}"
+    return f"planc-match-{part.start()}"
 
 
 def _standard(part: re.Match[str]) -> str:
-    if part["text"]:
+    if _is_marked(part):
         return f"[{_mark(part)}]"
     if part["quoted"]:
         return _string(part["quoted"][1:-1])

@@ -175,7 +175,9 @@ def test_a_token_is_found_whatever_characters_the_next_one_has(place: str, recor
 def test_a_wrapped_value_gets_the_line_ends_of_a_browser() -> None:
     page = Page(Answer(200, (), form("/", "dDwtMTA4\nMzE0MjEw")))
 
-    assert next(page.offers("dDwtMTA4\r\nMzE0MjEw", "t", "", ())).source.has_lines
+    source = next(page.offers("dDwtMTA4\r\nMzE0MjEw", "t", "", ())).source
+
+    assert page.read(source, {}) == "dDwtMTA4\r\nMzE0MjEw"
 
 
 def test_a_box_is_not_found_by_the_text_of_the_row_above() -> None:

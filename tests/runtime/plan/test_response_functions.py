@@ -9,7 +9,7 @@ FIELDS = {
     '<INPUT value="a&amp;b&#x3d;" NAME=t>': "a&b=",
     "<input name='t' value='1' value='2'/><input name=t value=3>": "1",
     "<input type=radio name=t value=1><input type=radio name=t value=2 checked>": "2",
-    "<input type=radio name=t value=1><input type=radio name=t value=2>": "1",
+    "<meta name=t content=1><textarea name=t>2</textarea>": "2",
     '<input name="t">': "",
     '<input name="t" value="?a=1&region=eu&copy=2">': "?a=1&region=eu&copy=2",
     "<template><input name=t value=1></template><input name=t value=2>": "2",
@@ -32,7 +32,16 @@ def test_the_value_of_a_form_field(page, value):
 
 
 @pytest.mark.parametrize(
-    "page", ["", None, "{}", "<input name=T value=1>", "<input name=t value='cut", "<![x <a>"]
+    "page",
+    [
+        "",
+        None,
+        "{}",
+        "<input name=T value=1>",
+        "<input name=t value='cut",
+        "<![x <a>",
+        "<meta name=t><input type=radio name=t><template><input name=t></template>",
+    ],
 )
 def test_a_page_without_the_field_has_no_value(page):
     with pytest.raises(Missing):

@@ -99,7 +99,9 @@ DEFINITIONS = (
         "form_field(text, NAME)",
         ("text", "text"),
         "text",
-        "Returns the value of a form's field in an HTML page.",
+        "Returns the first value that a browser would submit under a name in an HTML page. "
+        "A button, a disabled field and a box that is not checked have none. If no field has the "
+        "name, a `meta` with that name counts.",
         'expect form_field("<input name=token value=x7>", "token") == "x7"',
     ),
     FunctionDefinition(

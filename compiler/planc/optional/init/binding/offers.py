@@ -36,7 +36,7 @@ from planc_runtime.plan.builtin_functions import items_with_text
 from planc_runtime.plan.html_elements import Document
 from planc_runtime.plan.html_forms import field_value
 from planc_runtime.plan.html_selectors import hidden_fields_at, values_at
-from planc_runtime.plan.html_text import unescaped, with_crlf
+from planc_runtime.plan.html_text import unescaped
 
 SCHEMES = ("Bearer ", "Token ", "")
 """What may precede a token in the header `Authorization`."""
@@ -123,8 +123,10 @@ class Page:
     def _field(self, field: FormField) -> str | None:
         if field not in self._fields:
             form = next(iter(re.findall(field.form, self.text)), "") if field.form else self.text
-            value = field_value(form, field.name)
-            self._fields[field] = with_crlf(value) if value and field.has_lines else value
+            try:
+                self._fields[field] = field_value(form, field.name)
+            except ValueError:
+                self._fields[field] = None
         return self._fields[field]
 
     @property
@@ -280,7 +282,7 @@ class Page:
         for each in dict.fromkeys([name, *_names_near(text, value)]):
             if each not in text or (value.isdigit() and _is_selection(text, each)):
                 continue
-            fields = (FormField(each, form, "\r\n" in value) for form in forms)
+            fields = (FormField(each, form) for form in forms)
             if field := next((e for e in fields if self._field(e) == value), None):
                 yield Offer(
                     field, each, frozenset({field_noun(each)} if ID.fullmatch(each) else ())

@@ -32,7 +32,6 @@ class FormField:
     name: str
     form: str = ""
     """A regular expression for its form, if an earlier form has a field of that name too."""
-    has_lines: bool = False
 
 
 @dataclass(frozen=True)

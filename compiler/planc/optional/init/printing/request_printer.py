@@ -162,10 +162,9 @@ class RequestPrinter:
                 return text(before, self.extraction(step, inner), after)
             case JsonField(place):
                 return _json_field(step, place)
-            case FormField(field, form, has_lines):
+            case FormField(field, form):
                 page = call("first", call("captures", name("text"), form)) if form else name("text")
-                value = call("form_field", page, field)
-                return call("crlf", value) if has_lines else value
+                return call("form_field", page, field)
             case HeaderPart(field, pattern):
                 header = member(name("headers"), [field])
                 return call("first", call("captures", header, pattern)) if pattern else header
