@@ -73,12 +73,22 @@ native = planc.client(
                     {
                         "compare": planc.items(
                             [
-                                planc.record(
-                                    {
-                                        "key": planc.var("k"),
-                                        "target": "VALUE",
-                                        "value": planc.var("old"),
-                                    },
+                                planc.if_else(
+                                    planc.var("old") == None,
+                                    planc.record(
+                                        {
+                                            "key": planc.var("k"),
+                                            "target": "VERSION",
+                                            "version": 0,
+                                        },
+                                    ),
+                                    planc.record(
+                                        {
+                                            "key": planc.var("k"),
+                                            "target": "VALUE",
+                                            "value": planc.var("old"),
+                                        },
+                                    ),
                                 ),
                             ],
                         ),

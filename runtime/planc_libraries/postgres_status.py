@@ -12,10 +12,13 @@ from planc_runtime.clients.credentials import of_launch
 from planc_runtime.clients.driver_addresses import pinned
 from planc_vocabulary.products import POSTGRES
 
+# The column for ICU's locale is absent before PostgreSQL 15, and has another name from 17.
 _STATUS = """
 select pg_is_in_recovery(),
     exists (select from pg_stat_wal_receiver where status = 'streaming'),
-    (select count(*) from pg_stat_replication where state = 'streaming')
+    (select count(*) from pg_stat_replication where state = 'streaming'),
+    coalesce('ICU ' || coalesce(own ->> 'datlocale', own ->> 'daticulocale'), datcollate)
+from pg_database, to_jsonb(pg_database) own where datname = current_database()
 """
 
 
@@ -29,11 +32,12 @@ async def ready(node: Any) -> bool:
 
 
 async def status(node: Any) -> dict[str, Any]:
-    """Return the role of a server and the state of its replication."""
-    standby, linked, replicas = await probe(
+    """Return the role of a server, the state of its replication, and its locale."""
+    standby, linked, replicas, locale = await probe(
         node, partial(_connect, node), lambda connection: connection.execute(_STATUS).fetchone()
     )
-    return {"role": "replica" if standby else "primary", "linked": linked, "replicas": replicas}
+    role = "replica" if standby else "primary"
+    return {"role": role, "linked": linked, "replicas": replicas, "locale": locale}
 
 
 def _connect(node: Any) -> Any:

@@ -198,7 +198,11 @@ kv = planc.client(
                 "/v3/kv/range",
                 json=planc.record({"key": planc.base64(planc.var("k"))}),
             ),
-            returns=planc.or_none(planc.decode(planc.var("json")["kvs"][0]["value"])),
+            returns=planc.if_else(
+                planc.or_none(planc.var("json")["kvs"]) == None,
+                None,
+                planc.decode(planc.or_else(planc.var("json")["kvs"][0]["value"], "")),
+            ),
         ),
         planc.operation(
             "write",
@@ -224,12 +228,22 @@ kv = planc.client(
                     {
                         "compare": planc.items(
                             [
-                                planc.record(
-                                    {
-                                        "key": planc.base64(planc.var("k")),
-                                        "target": "VALUE",
-                                        "value": planc.base64(planc.var("old")),
-                                    },
+                                planc.if_else(
+                                    planc.var("old") == None,
+                                    planc.record(
+                                        {
+                                            "key": planc.base64(planc.var("k")),
+                                            "target": "VERSION",
+                                            "version": 0,
+                                        },
+                                    ),
+                                    planc.record(
+                                        {
+                                            "key": planc.base64(planc.var("k")),
+                                            "target": "VALUE",
+                                            "value": planc.base64(planc.var("old")),
+                                        },
+                                    ),
                                 ),
                             ],
                         ),
@@ -273,7 +287,11 @@ stranger = planc.client(
                 "/v3/kv/range",
                 json=planc.record({"key": planc.base64(planc.var("k"))}),
             ),
-            returns=planc.or_none(planc.decode(planc.var("json")["kvs"][0]["value"])),
+            returns=planc.if_else(
+                planc.or_none(planc.var("json")["kvs"]) == None,
+                None,
+                planc.decode(planc.or_else(planc.var("json")["kvs"][0]["value"], "")),
+            ),
         ),
     ],
 )
@@ -292,7 +310,11 @@ latecomer = planc.client(
                 "/v3/kv/range",
                 json=planc.record({"key": planc.base64(planc.var("k"))}),
             ),
-            returns=planc.or_none(planc.decode(planc.var("json")["kvs"][0]["value"])),
+            returns=planc.if_else(
+                planc.or_none(planc.var("json")["kvs"]) == None,
+                None,
+                planc.decode(planc.or_else(planc.var("json")["kvs"][0]["value"], "")),
+            ),
         ),
     ],
     tls=planc.tls(version="1.1"),
@@ -312,7 +334,11 @@ member = planc.client(
                 "/v3/kv/range",
                 json=planc.record({"key": planc.base64(planc.var("k"))}),
             ),
-            returns=planc.or_none(planc.decode(planc.var("json")["kvs"][0]["value"])),
+            returns=planc.if_else(
+                planc.or_none(planc.var("json")["kvs"]) == None,
+                None,
+                planc.decode(planc.or_else(planc.var("json")["kvs"][0]["value"], "")),
+            ),
         ),
     ],
     tls=planc.tls(name="alice", shows="mutual"),

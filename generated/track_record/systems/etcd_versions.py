@@ -193,7 +193,11 @@ keys = planc.client(
                 "/v3/kv/range",
                 json=planc.record({"key": planc.base64(planc.var("k"))}),
             ),
-            returns=planc.or_none(planc.decode(planc.var("json")["kvs"][0]["value"])),
+            returns=planc.if_else(
+                planc.or_none(planc.var("json")["kvs"]) == None,
+                None,
+                planc.decode(planc.or_else(planc.var("json")["kvs"][0]["value"], "")),
+            ),
         ),
         planc.operation(
             "write",

@@ -137,7 +137,11 @@ kv = planc.client(
                 "/v3/kv/range",
                 json=planc.record({"key": planc.base64(planc.var("k"))}),
             ),
-            returns=planc.or_none(planc.decode(planc.var("json")["kvs"][0]["value"])),
+            returns=planc.if_else(
+                planc.or_none(planc.var("json")["kvs"]) == None,
+                None,
+                planc.decode(planc.or_else(planc.var("json")["kvs"][0]["value"], "")),
+            ),
         ),
         planc.operation(
             "write",
@@ -163,12 +167,22 @@ kv = planc.client(
                     {
                         "compare": planc.items(
                             [
-                                planc.record(
-                                    {
-                                        "key": planc.base64(planc.var("k")),
-                                        "target": "VALUE",
-                                        "value": planc.base64(planc.var("old")),
-                                    },
+                                planc.if_else(
+                                    planc.var("old") == None,
+                                    planc.record(
+                                        {
+                                            "key": planc.base64(planc.var("k")),
+                                            "target": "VERSION",
+                                            "version": 0,
+                                        },
+                                    ),
+                                    planc.record(
+                                        {
+                                            "key": planc.base64(planc.var("k")),
+                                            "target": "VALUE",
+                                            "value": planc.base64(planc.var("old")),
+                                        },
+                                    ),
                                 ),
                             ],
                         ),
@@ -214,7 +228,11 @@ serializable_kv = planc.client(
                     {"key": planc.base64(planc.var("k")), "serializable": True},
                 ),
             ),
-            returns=planc.or_none(planc.decode(planc.var("json")["kvs"][0]["value"])),
+            returns=planc.if_else(
+                planc.or_none(planc.var("json")["kvs"]) == None,
+                None,
+                planc.decode(planc.or_else(planc.var("json")["kvs"][0]["value"], "")),
+            ),
         ),
         planc.operation(
             "write",

@@ -20,7 +20,7 @@ registers = planc.client(
             "create",
             [],
             planc.query(
-                "create table if not exists planc_registers (k varchar(100) primary key, v longtext)",
+                "create table if not exists planc_registers (k varbinary(400) primary key, v longtext character set utf8mb4)",
             ),
             returns=planc.var("rows"),
         ),
@@ -28,7 +28,11 @@ registers = planc.client(
             "read",
             ["k"],
             planc.query(
-                planc.sql("select v from planc_registers where k = ", planc.param("k")),
+                planc.sql(
+                    "select v from planc_registers where k = concat(",
+                    planc.param("k"),
+                    ")",
+                ),
             ),
             returns=planc.or_none(planc.var("rows")[0]["v"]),
         ),
@@ -70,7 +74,7 @@ counters = planc.client(
             "create",
             [],
             planc.query(
-                "create table if not exists planc_counters (k varchar(100) primary key, n int)",
+                "create table if not exists planc_counters (k varbinary(400) primary key, n int)",
             ),
             returns=planc.var("rows"),
         ),
@@ -79,8 +83,9 @@ counters = planc.client(
             ["k"],
             planc.query(
                 planc.sql(
-                    "select coalesce(max(n), 0) as n from planc_counters where k = ",
+                    "select coalesce(max(n), 0) as n from planc_counters where k = concat(",
                     planc.param("k"),
+                    ")",
                 ),
             ),
             returns=planc.var("rows")[0]["n"],
@@ -90,8 +95,9 @@ counters = planc.client(
             ["k"],
             planc.query(
                 planc.sql(
-                    "select coalesce(max(n), 0) as n from planc_counters where k = ",
+                    "select coalesce(max(n), 0) as n from planc_counters where k = concat(",
                     planc.param("k"),
+                    ")",
                 ),
                 planc.sql(
                     "replace into planc_counters values (",
@@ -141,6 +147,16 @@ mariadb = planc.service(
         planc.var("param")["sync_binlog"],
         "\n             --innodb-flush-log-at-trx-commit=",
         planc.var("param")["flush_log_at_trx_commit"],
+        "\n             --character-set-server=",
+        planc.var("param")["character_set"],
+        " --collation-server=",
+        planc.each_argument(
+            planc.if_else(
+                planc.var("param")["collation"] == "",
+                [],
+                planc.items([planc.var("param")["collation"]]),
+            ),
+        ),
         "\n             --transaction-isolation=",
         planc.var("param")["isolation"],
         "\n             --rpl-semi-sync-slave-enabled --rpl-semi-sync-master-wait-point=AFTER_SYNC --rpl-semi-sync-master-timeout=86400000",
@@ -197,6 +213,8 @@ mariadb = planc.service(
         "flush_log_at_trx_commit": 1,
         "sync_binlog": 1,
         "semi_sync": False,
+        "character_set": "utf8mb4",
+        "collation": "",
         "database": "planc",
         "user": "planc",
         "password": "",
@@ -254,6 +272,16 @@ mysql = planc.service(
         ),
         "\n             --innodb-flush-log-at-trx-commit=",
         planc.var("param")["flush_log_at_trx_commit"],
+        "\n             --character-set-server=",
+        planc.var("param")["character_set"],
+        " --collation-server=",
+        planc.each_argument(
+            planc.if_else(
+                planc.var("param")["collation"] == "",
+                [],
+                planc.items([planc.var("param")["collation"]]),
+            ),
+        ),
         "\n             --transaction-isolation=",
         planc.var("param")["isolation"],
     ),
@@ -297,6 +325,8 @@ mysql = planc.service(
         "isolation": "REPEATABLE-READ",
         "flush_log_at_trx_commit": 1,
         "sync_binlog": 1,
+        "character_set": "utf8mb4",
+        "collation": "",
         "database": "planc",
         "user": "planc",
         "password": "",

@@ -190,7 +190,7 @@ postgres = planc.service(
         planc.text(
             "sh -c 'if [ ",
             planc.var("node")["index"],
-            ' = 1 ]; then initdb -D "$0" -U postgres -A trust -E UTF8 --no-locale -N; else\n             until pg_basebackup -D "$0" -R -c fast -U postgres -p ',
+            ' = 1 ]; then\n             for choice in "$2" "C.UTF-8 --locale-provider=icu --icu-locale=${2%%.*}" C.UTF-8\n             do initdb -D "$0" -U postgres -A trust -N -E "$1" --locale=$choice 2>/dev/null && exit; done\n             initdb -D "$0" -U postgres -A trust -N -E "$1" --locale=C; else\n             until pg_basebackup -D "$0" -R -c fast -U postgres -p ',
             planc.var("port")["sql"],
             " -h ",
             planc.if_else(
@@ -207,7 +207,10 @@ postgres = planc.service(
             ),
             "\n             do sleep 0.1; done; fi' ",
             planc.var("node")["data"],
-            "/pg",
+            "/pg ",
+            planc.var("param")["encoding"],
+            " ",
+            planc.var("param")["locale"],
         ),
         planc.text(
             'sh -c \'quoted() { printf "\\042%s\\042" "$(printf %s "$1" | sed "s/\\x22/&&/g")"; }\n             role=${POSTGRES_USER:-postgres}; name=${POSTGRES_DB:-$role}\n             [ ',
@@ -232,6 +235,8 @@ postgres = planc.service(
         "fsync": "on",
         "user": "",
         "database": "",
+        "encoding": "UTF8",
+        "locale": "en_US.utf8",
     },
     needs=[
         planc.binary(
@@ -263,6 +268,8 @@ postgres = planc.service(
         ),
     },
     after_ready=lambda node: planc.sequence(
+        # > python "planc_libraries.postgres_status:remark_on_locale"(node)
+        planc.do_python("planc_libraries.postgres_status:remark_on_locale", node),
         # > call registers.create() on node
         planc.do_call(registers, "create", on=node),
         # > call lists.create() on node
