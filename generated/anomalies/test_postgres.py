@@ -73,7 +73,6 @@ db = planc.cluster(
     user_code=[
         postgres.counters,
         postgres.lists,
-        "planc_libraries.postgres_status:remark_on_locale",
         postgres.registers,
         postgres.sessions,
     ],

@@ -63,12 +63,7 @@ documents = planc.workload(
     covers=["st-fsync"],
     catches=["async_commit"],
     timeout=90.0,
-    user_code=[
-        postgres.counters,
-        postgres.lists,
-        "planc_libraries.postgres_status:remark_on_locale",
-        postgres.registers,
-    ],
+    user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_writes_survive_a_crash_and_a_power_loss(s: planc.Scenario) -> None:
 
@@ -103,12 +98,7 @@ async def test_writes_survive_a_crash_and_a_power_loss(s: planc.Scenario) -> Non
     covers=["st-disk-full"],
     catches=["async_commit"],
     timeout=90.0,
-    user_code=[
-        postgres.counters,
-        postgres.lists,
-        "planc_libraries.postgres_status:remark_on_locale",
-        postgres.registers,
-    ],
+    user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_a_full_disk_refuses_writes_and_a_later_power_loss_drops_no(
     s: planc.Scenario,

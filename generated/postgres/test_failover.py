@@ -69,13 +69,7 @@ hasty_traffic = planc.workload(
     covers=["con-failover"],
     catches=["local_commit"],
     timeout=90.0,
-    user_code=[
-        postgres.admin,
-        postgres.counters,
-        postgres.lists,
-        "planc_libraries.postgres_status:remark_on_locale",
-        postgres.registers,
-    ],
+    user_code=[postgres.admin, postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_a_synchronous_standby_has_every_acknowledged_write(
     s: planc.Scenario,
@@ -122,13 +116,7 @@ async def test_a_synchronous_standby_has_every_acknowledged_write(
     clusters=[asynchronous],
     covers=["con-failover"],
     timeout=90.0,
-    user_code=[
-        postgres.admin,
-        postgres.counters,
-        postgres.lists,
-        "planc_libraries.postgres_status:remark_on_locale",
-        postgres.registers,
-    ],
+    user_code=[postgres.admin, postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_an_asynchronous_standby_loses_acknowledged_writes(
     s: planc.Scenario,

@@ -94,12 +94,7 @@ strictly = planc.workload(
     PLAN,
     "read committed loses updates",
     clusters=[committed],
-    user_code=[
-        postgres.counters,
-        postgres.lists,
-        "planc_libraries.postgres_status:remark_on_locale",
-        postgres.registers,
-    ],
+    user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_read_committed_loses_updates(s: planc.Scenario) -> None:
 
@@ -119,12 +114,7 @@ async def test_read_committed_loses_updates(s: planc.Scenario) -> None:
     "repeatable read loses no update",
     clusters=[snapshots],
     catches=["read_committed"],
-    user_code=[
-        postgres.counters,
-        postgres.lists,
-        "planc_libraries.postgres_status:remark_on_locale",
-        postgres.registers,
-    ],
+    user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_repeatable_read_loses_no_update(s: planc.Scenario) -> None:
 
@@ -143,12 +133,7 @@ async def test_repeatable_read_loses_no_update(s: planc.Scenario) -> None:
     PLAN,
     "repeatable read allows write skew",
     clusters=[snapshots],
-    user_code=[
-        postgres.counters,
-        postgres.lists,
-        "planc_libraries.postgres_status:remark_on_locale",
-        postgres.registers,
-    ],
+    user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_repeatable_read_allows_write_skew(s: planc.Scenario) -> None:
 
@@ -172,12 +157,7 @@ async def test_repeatable_read_allows_write_skew(s: planc.Scenario) -> None:
     "serializable is serializable",
     clusters=[serial],
     catches=["read_committed"],
-    user_code=[
-        postgres.counters,
-        postgres.lists,
-        "planc_libraries.postgres_status:remark_on_locale",
-        postgres.registers,
-    ],
+    user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_serializable_is_serializable(s: planc.Scenario) -> None:
 

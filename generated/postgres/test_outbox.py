@@ -103,13 +103,7 @@ buyers = planc.workload(
     clusters=[db],
     catches=["async_commit"],
     timeout=120.0,
-    user_code=[
-        postgres.counters,
-        postgres.lists,
-        "planc_libraries.postgres_status:remark_on_locale",
-        postgres.registers,
-        shop,
-    ],
+    user_code=[postgres.counters, postgres.lists, postgres.registers, shop],
 )
 async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> None:
 

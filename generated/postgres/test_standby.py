@@ -114,13 +114,7 @@ readers_of_primary = planc.workload(
     "readers of the primary and the standby disagree about the order of writes",
     clusters=[db],
     timeout=90.0,
-    user_code=[
-        postgres.counters,
-        hasty_lists,
-        postgres.lists,
-        "planc_libraries.postgres_status:remark_on_locale",
-        postgres.registers,
-    ],
+    user_code=[postgres.counters, hasty_lists, postgres.lists, postgres.registers],
 )
 async def test_readers_of_the_primary_and_the_standby_disagree_about_the(
     s: planc.Scenario,
@@ -151,13 +145,7 @@ async def test_readers_of_the_primary_and_the_standby_disagree_about_the(
     clusters=[db],
     catches=["read_committed"],
     timeout=90.0,
-    user_code=[
-        postgres.counters,
-        hasty_lists,
-        postgres.lists,
-        "planc_libraries.postgres_status:remark_on_locale",
-        postgres.registers,
-    ],
+    user_code=[postgres.counters, hasty_lists, postgres.lists, postgres.registers],
 )
 async def test_readers_of_the_primary_agree(s: planc.Scenario) -> None:
 

@@ -39,12 +39,7 @@ writes = planc.workload(
     "a crash loses the last asynchronous commits",
     timeout=120.0,
     only_on=["local"],
-    user_code=[
-        postgres.counters,
-        postgres.lists,
-        "planc_libraries.postgres_status:remark_on_locale",
-        postgres.registers,
-    ],
+    user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_a_crash_loses_the_last_asynchronous_commits(s: planc.Scenario) -> None:
 
@@ -74,12 +69,7 @@ async def test_a_crash_loses_the_last_asynchronous_commits(s: planc.Scenario) ->
     "control: synchronous commits survive a crash",
     timeout=120.0,
     only_on=["local"],
-    user_code=[
-        postgres.counters,
-        postgres.lists,
-        "planc_libraries.postgres_status:remark_on_locale",
-        postgres.registers,
-    ],
+    user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_control_synchronous_commits_survive_a_crash(s: planc.Scenario) -> None:
 

@@ -268,8 +268,6 @@ postgres = planc.service(
         ),
     },
     after_ready=lambda node: planc.sequence(
-        # > python "planc_libraries.postgres_status:remark_on_locale"(node)
-        planc.do_python("planc_libraries.postgres_status:remark_on_locale", node),
         # > call registers.create() on node
         planc.do_call(registers, "create", on=node),
         # > call lists.create() on node
