@@ -243,8 +243,11 @@ class JobFinder:
         ]
 
     def outline(self, entries: Iterable[Entry]) -> object:
-        """Return what a brief watch must have shown, so that it is as good as this one."""
-        jobs = {each.position: (parts_of(each.late.places), each.late.commits) for each in entries}
+        """Return what a brief watch must have shown, so that it is as good as this one.
+
+        The places of a quick job are left out, because they depend on when the tables were read.
+        """
+        jobs = {each.position: each.late.commits for each in entries if each.late.places}
         timed = parts_of([*self.periodic_writes.places, *self.ledger.observer.relevance.timed])
         return jobs, timed, set(self.unclaimed), set(self.beside_timer)
 
