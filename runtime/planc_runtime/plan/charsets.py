@@ -72,7 +72,7 @@ def official_name(charset: str) -> str:
 
 def decoded(content: bytes, charset: str, errors: str) -> str:
     if charset.startswith("windows-"):
-        return codecs.charmap_decode(content, errors, _table(charset))[0]  # type: ignore[arg-type]
+        return codecs.charmap_decode(content, errors, _table(charset))[0]
     # The standard reads GBK as its superset.
     return _codec("gb18030" if charset == "gbk" else charset).decode(content, errors)[0]
 

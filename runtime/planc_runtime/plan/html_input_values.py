@@ -63,7 +63,8 @@ def _slider_value(field: Element) -> str:
     high = max(low, number("max", 100))
     value = min(max(number("value", (low + high) / 2), low), high)
     if field.attributes.get("step", "").lower() != "any":
-        step, base = max(number("step", 1), 0) or 1, number("min", number("value", 0))
+        step = max(number("step", 1), Decimal(0)) or Decimal(1)
+        base = number("min", number("value", 0))
         steps = ((value - base) / step + Decimal("0.5")).to_integral_value(ROUND_FLOOR)
         nearest = base + steps * step
         candidates = (nearest, nearest - step, nearest + step)
