@@ -26,9 +26,11 @@ from planc.pipeline.project_diagnostics import code_of
 from planc.source import SourceFile, Span
 from planc.syntax import nodes as n
 from planc.tools.diff import Snapshot
+from planc.tools.diff.command_file_comparison import has_changed_files
+from planc.tools.diff.command_files import CommandFiles
 from planc.tools.diff.config_comparison import Settings
 from planc.tools.diff.coverage_comparison import read_coverage_configs
-from planc.tools.diff.file_trees import FolderTree, Tree
+from planc.tools.diff.file_trees import FolderTree, Tree, joined
 from planc.tools.diff.referenced_code_discovery import (
     CodeReference,
     files_of,
@@ -71,7 +73,8 @@ def snapshots(
     plans = list(files) if files else [_plans(each.root) for each in sides]
     trees = old_tree or FolderTree(old_root), FolderTree(new_root)
     checks = CheckFiles(*trees)
-    changed_paths = _changed_plans(sides[0], sides[1], plans[0], plans[1])
+    named = _command_files(trees[0], old_root), _command_files(trees[1], new_root)
+    changed_paths = _changed_plans(sides[0], sides[1], plans[0], plans[1], named)
     total = len(changed_paths[0]) + len(changed_paths[1])
     tolerated = set(map(code_of, _READABLE_DESPITE))
     first = _snapshot(sides[0], changed_paths[0], lambda done: progress(done, total), tolerated)
@@ -79,6 +82,7 @@ def snapshots(
         sides[1], changed_paths[1], lambda done: progress(len(changed_paths[0]) + done, total)
     )
     first, second = checks.with_checks(*_with_code(first, second, sides))
+    first, second = replace(first, files=named[0]), replace(second, files=named[1])
     if files:
         return first, second
     first, second = _with_settings(first, old_root), _with_settings(second, new_root)
@@ -90,6 +94,10 @@ def snapshots(
         second = replace(second, coverage=read_coverage_configs(trees[1]))
     before, after = checks.pytest_setups(old_root, new_root)
     return replace(first, pytest=before), replace(second, pytest=after)
+
+
+def _command_files(tree: Tree, root: str) -> CommandFiles:
+    return CommandFiles(tree, joined("", load_config(root).plans))
 
 
 def _with_code(old: Snapshot, new: Snapshot, sides: Sequence[Inputs]) -> tuple[Snapshot, Snapshot]:
@@ -193,13 +201,22 @@ class _Sources(Mapping[str, SourceFile]):
 
 
 def _changed_plans(
-    old: Inputs, new: Inputs, old_plans: Sequence[str], new_plans: Sequence[str]
+    old: Inputs,
+    new: Inputs,
+    old_plans: Sequence[str],
+    new_plans: Sequence[str],
+    named: tuple[CommandFiles, CommandFiles],
 ) -> tuple[list[str], list[str]]:
     """Return, for each version, the plans whose bytes or dependencies differ."""
     both = {*old_plans} & {*new_plans}  # A file can still exist although it is no longer a plan.
     shared = {path for path in both if old.hash(path) == new.hash(path) != "-"}
     names = {PurePosixPath(path).name for path in {*old_plans, *new_plans} - shared}
-    changed_code = _files_with_changed_code(old, new, _with_libraries(new, shared))
+    unchanged = _with_libraries(new, shared)
+    changed_code = _files_with_changed_code(old, new, unchanged)
+    for path in unchanged - changed_code:
+        text = (new.data(path) or b"").decode("utf-8", "replace")
+        if has_changed_files(named, text, posixpath.dirname(path)):
+            changed_code.add(path)
     names |= {PurePosixPath(path).name for path in changed_code}
     possibly_changed = _dependent_files(new, shared, names) | changed_code
     return (

@@ -15,7 +15,7 @@ UNROLLED = """let one = call api.fill("cart-1")
 CRASHES = "for n in [n1, n2] { crash n for 1s }"
 FILES = {
     "planc.yaml": "backend: sim\n",
-    "plans/app.py": "PRICE = 1\ndef main(node): ...\n",
+    "app.py": "PRICE = 1\ndef main(node): ...\n",
     "plans/checks.py": "import app\ndef is_right(): return True\n",
     "plans/a.plan": f"""plan "Carts"
 service shop {{

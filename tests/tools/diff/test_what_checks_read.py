@@ -35,6 +35,7 @@ STOPPED = {
         edit(CHECKS, ", margin", "\nfrom random import random as margin")
     ],
     "a limit that the service shares": [edit("plans/app.py", "9", "99")],
+    "a service among the plans": [edit("plans/app.py", "ing'", "ed'")],
     "another function": [in_plan("checks:is_right", "checks:unused")],
     "a deleted module": [delete(RULES)],
     "a row of a table": [edit("plans/data/rows.csv", "b,2\n", "")],
@@ -105,7 +106,6 @@ PASSED = {
         append(CHECKS, MARGIN),
     ],
     "a main block": [append(CHECKS, "if __name__ == '__main__':\n    print(rows())\n")],
-    "the service": [edit("plans/app.py", "ing'", "ed'")],
     "a table that nothing reads": [edit("plans/data/other.csv", "3", "4")],
     "line endings": [edit("plans/data/rows.csv", "\n", "\r\n")],
     "the layout of JSON": [edit("plans/data/orders.json", " ", "\n  ")],
@@ -154,8 +154,9 @@ def test_the_commands_of_a_recipe_are_followed(tmp_path):
 
 def test_the_module_of_a_command_belongs_to_the_service(tmp_path):
     shared = [in_plan('python "app:main"', 'command "uvicorn app:main"')]
+    shared.append(move("plans/app.py", "src/app.py"))
 
-    assert unproven(tmp_path, PASSED["the service"], shared) == []
+    assert unproven(tmp_path, [edit("src/app.py", "ing'", "ed'")], shared) == []
 
 
 def test_a_script_that_a_check_starts_is_compared(tmp_path):

@@ -132,9 +132,9 @@ def _compare_with_commit(
             version = repository.version(against)
             repository.extract(version, Path(folder))
             old, new = _read(folder, str(project.root), old_tree=repository.files(version))
+            comparison = compare(old, new)
         except GitError as error:
             raise UsageError(error.message, error.help) from error
-        comparison = compare(old, new)
         wanted = [_relative_path(project, folder, path) for path in paths]
         comparison = comparison.only(wanted) if wanted else comparison
         notes = (version.note,) if version.note else ()

@@ -36,6 +36,10 @@ WEAKER, DIFFERENT, STRONGER, NEUTRAL = Verdict
 CODE = "code"
 """The label of a *different* change that is in the tested system, and not in its tests."""
 LABELS = (WEAKER, DIFFERENT, CODE, STRONGER, NEUTRAL)
+_MEANINGS: dict[str, str] = {
+    WEAKER: "a system can pass that did not pass before",
+    DIFFERENT: "planc cannot prove that the test still catches every bug that it caught before",
+}
 UNPROVEN = "unproven"
 """The value of `--fail-on` for every change of the tests that is not proven equal or stronger."""
 
@@ -106,6 +110,13 @@ class Change:
     """What stands for `text` in its name, if a harmless edit can change `text`."""
     name: str = ""
     """The name by which a line accepts it, if it may weaken the tests."""
+    reason: str = ""
+    """Why it may weaken the tests, if that is more than its label says."""
+
+    @property
+    def explanation(self) -> str:
+        """The reason why a gate stops it."""
+        return self.reason or _MEANINGS.get(self.label, "")
 
     @property
     def label(self) -> str:

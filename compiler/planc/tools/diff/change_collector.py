@@ -122,6 +122,7 @@ class Differ:
         texts: tuple[str, str] | None = None,
         lines: tuple[Span | None, Span | None] | None = None,
         caveat: Caveat | None = None,
+        reason: str = "",
     ) -> None:
         """Add a change, unless `verdict` is None.
 
@@ -133,7 +134,7 @@ class Differ:
         spans = lines or (_span(old), _span(new))
         shown = texts or (self.old.text(_span(old)), self.new.text(_span(new)))
         let = self.responsible_let(old, new, scope or Scope())
-        change = Change(verdict, kind, subject, *shown, *spans)
+        change = Change(verdict, kind, subject, *shown, *spans, reason=reason)
         caveat = caveat if verdict is STRONGER else None
         self.found.append(PendingChange(change, let, caveat, (old, new), scope or Scope()))
 

@@ -21,6 +21,7 @@ from planc.tools.diff.change import (
     combine_verdicts,
 )
 from planc.tools.diff.change_collector import Differ, Scope
+from planc.tools.diff.declaration_usage import DeclarationUsage
 from planc.tools.diff.flow_comparison import compare_flows
 from planc.tools.diff.strictness import field
 from planc_vocabulary.operation_verbs import LOCAL_READ, VERBS
@@ -62,7 +63,8 @@ def compare_operations(differ: Differ, old: m.Client, new: m.Client) -> None:
             b = b.changed(action=None)
         if not differ.same(a, b, Scope()):
             verdict = _compare_operation(differ, a, b, new) if a and b else DIFFERENT
-            if not (a and b) and _needs_mention(differ, old, new, (before | after)[name]):
+            reason = "" if a and b else _unnamed_use(differ, old, (before | after)[name])
+            if not ((a and b) or reason):
                 verdict = NEUTRAL
             if not (a and b) and name == LOCAL_READ:
                 verdict = STRONGER if b else WEAKER
@@ -73,7 +75,7 @@ def compare_operations(differ: Differ, old: m.Client, new: m.Client) -> None:
             )
             texts = _texts_with_rules(differ, a, b) if a and b else None
             differ.add(verdict, "client", f"an operation of `{new.name}` ({name})", a, b,
-                       texts=texts,
+                       texts=texts, reason=reason,
                        caveat=NOT_CHECKED if failure_condition_changed else None)  # fmt: skip
 
 
@@ -97,15 +99,16 @@ def _inherited_rules(operation: m.Operation) -> Iterator[tuple[str, Span]]:
             yield word, outside
 
 
-def _needs_mention(differ: Differ, old: m.Client, new: m.Client, operation: m.Operation) -> bool:
-    """Return whether an operation is sent only where a statement or a `mix` names it."""
-    if meaning_of(operation).verb in VERBS:
-        return False  # planc's own probes and final reads may use it.
-    return not any(
-        isinstance(load, m.Workload) and load.client.key == client.key and not load.mix
-        for side, client in ((differ.old, old), (differ.new, new))
-        for load in side.declarations.values()
-    )
+def _unnamed_use(differ: Differ, old: m.Client, operation: m.Operation) -> str:
+    """Say how an existing scenario may send an operation that no line names, or return ""."""
+    usage, verb = DeclarationUsage(differ.old), meaning_of(operation).verb
+    for load in differ.old.declarations.values():
+        if isinstance(load, m.Workload) and load.client.key == old.key and usage.of(load.key):
+            if not load.mix:
+                return f"the workload `{load.name}` has no `mix`, so it sends every operation"
+            if verb in VERBS:
+                return f"the checks of the workload `{load.name}` may use it as the verb `{verb}`"
+    return ""
 
 
 def _only_renames_parameters(

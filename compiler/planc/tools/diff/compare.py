@@ -30,6 +30,7 @@ from planc.tools.diff.change_collector import Differ, PendingChange
 from planc.tools.diff.change_contents import Contents
 from planc.tools.diff.check_code.comparison import compare_check_code, compare_pytest
 from planc.tools.diff.check_code.renaming import with_current_references
+from planc.tools.diff.command_file_comparison import OwnerPair, compare_command_files
 from planc.tools.diff.config_comparison import compare as compare_settings
 from planc.tools.diff.coverage_comparison import compare_coverage
 from planc.tools.diff.declaration_comparison import compare as compare_declarations
@@ -130,6 +131,7 @@ class _Comparator:
             for _, b in self.matches.scenario_pairs
             if b
         }
+        self._added = self._scenarios.keys() - self.now.values()
         self._parts: dict[ScenarioRef, list[m.Part]] = {}
         self.found: list[Change] = []
         self.by_let: dict[tuple[str, Verdict], list[Change]] = {}
@@ -143,9 +145,7 @@ class _Comparator:
         for old, new in self.matches.declarations:
             self.declaration(old, new)
         self.lets()
-        self.found += referenced_code_comparison.compare(
-            self.old, self.new, self.reaches[1], self.matches.files
-        )
+        self.files_of_services()
         self.found += compare_check_code(self.old, self.new, self.reaches[1], self.matches.files)
         self.found += compare_coverage(self.old.snapshot.coverage, self.new.snapshot.coverage)
         self.found += compare_pytest(self.old.snapshot, self.new.snapshot)
@@ -156,12 +156,20 @@ class _Comparator:
             self.old.snapshot, self.new.snapshot, self.matches
         )
         removals = Removals.between(self.old, self.new)
-        found = [self.allowed(_with_caveat(each), removals) for each in self.found]
+        judged = (self.unless_only_new(_with_caveat(each)) for each in self.found)
+        found = [self.allowed(each, removals) for each in judged]
         settings = compare_settings(self.old.snapshot.settings, self.new.snapshot.settings)
         listed = (*removals.listed(found), *settings)
         in_order = sorted([*found, *listed], key=_sort_key)
         named = with_acceptances(in_order, self.old.snapshot, self.new.snapshot)
         return sorted(named, key=_sort_key)
+
+    def unless_only_new(self, change: Change) -> Change:
+        """A change cannot weaken a scenario that did not exist."""
+        if change.is_unproven and change.reaches and self._added.issuperset(change.reaches):
+            subject = f"{change.subject} (only new scenarios use it)"
+            return change.changed(verdict=NEUTRAL, subject=subject)
+        return change
 
     @staticmethod
     def allowed(change: Change, removals: Removals) -> Change:
@@ -197,6 +205,21 @@ class _Comparator:
             run = [self.new.declarations.get(e.key) for load in loads for e in load.workloads]
             self._parts[scenario_ref] = [*parts, *(e for e in run if isinstance(e, m.Suite))]
         return self._parts[scenario_ref]
+
+    def files_of_services(self) -> None:
+        reported: set[str] = set()
+        for change, paths in referenced_code_comparison.compare(
+            self.old, self.new, self.reaches[1], self.matches.files
+        ):
+            self.found.append(change)
+            reported.update(paths)
+        owners = [OwnerPair(a, b, self.reached(a.key, b.key)) for a, b in self.matches.declarations]
+        owners += (
+            OwnerPair(a.scenario, b.scenario, (ScenarioRef(b.plan.path, b.scenario.name),))
+            for a, b in self.matches.scenario_pairs
+            if a and b
+        )
+        self.found += compare_command_files(self.old, self.new, owners, reported)
 
     # --- plans ----------------------------------------------------------------------------------
 

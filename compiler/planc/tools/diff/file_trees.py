@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import os
 import posixpath
+import stat
 from abc import ABC, abstractmethod
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from functools import cached_property
 from pathlib import Path
 
@@ -23,6 +24,14 @@ class Tree(ABC):
     @abstractmethod
     def read(self, path: str) -> bytes:
         """Return the content of one of `paths`."""
+
+    @property
+    @abstractmethod
+    def links(self) -> Mapping[str, str]:
+        """The target of each symbolic link, as a path from the root. It need not exist."""
+
+    @abstractmethod
+    def is_executable(self, path: str) -> bool: ...
 
     @cached_property
     def paths(self) -> frozenset[str]:
@@ -55,10 +64,25 @@ class FolderTree(Tree):
     def __init__(self, root: str | Path) -> None:
         self._root = Path(root).resolve()
 
-    def _listing(self) -> Iterator[str]:
+    @cached_property
+    def _entries(self) -> list[str]:
         has_git = any((each / ".git").exists() for each in (self._root, *self._root.parents))
         listed = unignored_files(self._root, ".") if has_git else None
-        for path in self._walk() if listed is None else listed:
+        return list(self._walk()) if listed is None else listed
+
+    @cached_property
+    def links(self) -> Mapping[str, str]:
+        files = ((path, os.path.join(self._root, path)) for path in self._entries)
+        return {e: link_target(e, os.readlink(file)) for e, file in files if os.path.islink(file)}
+
+    def is_executable(self, path: str) -> bool:
+        try:
+            return bool((self._root / path).stat().st_mode & stat.S_IXUSR)
+        except OSError:
+            return False
+
+    def _listing(self) -> Iterator[str]:
+        for path in self._entries:
             file = os.path.join(self._root, path)
             if os.path.isfile(file) and not (os.path.islink(file) and self._is_outside(file)):
                 yield path
@@ -70,6 +94,7 @@ class FolderTree(Tree):
         for folder, subfolders, names in os.walk(self._root):
             is_environment = "pyvenv.cfg" in names
             subfolders[:] = [] if is_environment else list(set(subfolders) - _TOOL_FOLDERS)
+            names += (each for each in subfolders if os.path.islink(os.path.join(folder, each)))
             yield from (Path(folder, each).relative_to(self._root).as_posix() for each in names)
 
     def read(self, path: str) -> bytes:
@@ -84,6 +109,12 @@ def ancestors(path: str) -> Iterator[str]:
     while path:
         path = path.rpartition("/")[0]
         yield path
+
+
+def link_target(path: str, text: str | bytes) -> str:
+    """Return the normalized target of a symbolic link, given its text."""
+    target = os.path.normpath(os.path.join(os.path.dirname(path), os.fsdecode(text)))
+    return target.replace(os.sep, "/")
 
 
 def joined(folder: str, name: str) -> str:

@@ -10,13 +10,13 @@ from __future__ import annotations
 import os
 import posixpath
 import subprocess
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from hashlib import sha1, sha256
 from pathlib import Path, PurePosixPath
 
 from planc.config import CONFIGS, ConfigError, load_config
-from planc.tools.diff.file_trees import FolderTree, Tree
+from planc.tools.diff.file_trees import FolderTree, Tree, link_target
 from planc.tools.diff.referenced_code_discovery import SUFFIX as PYTHON
 from planc.tools.diff.referenced_code_discovery import (
     imports,
@@ -29,7 +29,8 @@ from planc.tools.diff.stack_files import COPIES_FILES, NAMES_CONTAINER_INPUT
 from planc_host.git_process import run_git
 
 SUFFIX = ".plan"
-_LINK, _FILES = "120000", ("100644", "100755")
+_LINK, _EXECUTABLE = "120000", "100755"
+_FILES = ("100644", _EXECUTABLE)
 
 
 class GitError(Exception):
@@ -135,7 +136,7 @@ class Repository:
         for path, name in blobs.items():
             _write(folder, path, data[name])
         for path, name in links.items():
-            target = _target(path, data[name])
+            target = link_target(path, data[name])
             if target in blobs:
                 _write(folder, path, data[blobs[target]])
         code = {path: name for path, name in others.items() if path.endswith(PYTHON)}
@@ -149,7 +150,7 @@ class Repository:
         for path in included & {*others}:
             _write(folder, path, self.content(others[path]))
         for path in included & {*other_links}:
-            if (target := _target(path, self.content(other_links[path]))) in others:
+            if (target := link_target(path, self.content(other_links[path]))) in others:
                 _write(folder, path, self.content(others[target]))
         if (rows := _catalogue(folder)) in others:
             _write(folder, rows, next(self._contents([others[rows]])))
@@ -172,7 +173,7 @@ class Repository:
         from planc.tools.diff.stack_extraction import stack_inputs
 
         def fetch(path: str) -> bytes | None:
-            source = _target(path, self.content(links[path])) if path in links else path
+            source = link_target(path, self.content(links[path])) if path in links else path
             if source in files:
                 data = self.content(files[source])
             elif (ignored := self._ignored_file(source)) is not None:
@@ -204,10 +205,15 @@ class Repository:
         rows = [row for row in self._tree(version.commit) if row[1] == "blob"]
         blobs = {path: name for mode, _, name, path in rows if mode in _FILES}
         links = {path: name for mode, _, name, path in rows if mode == _LINK}
-        for path, data in zip(links, self._contents(list(links.values())), strict=True):
-            if (target := _target(path, data)) in blobs:
+        texts = zip(links, self._contents(list(links.values())), strict=True)
+        targets = {path: link_target(path, text) for path, text in texts}
+        executables = {path for mode, _, _, path in rows if mode == _EXECUTABLE}
+        for path, target in targets.items():
+            if target in blobs:
                 blobs[path] = blobs[target]
-        return _CommitTree(self, blobs)
+                executables.update([path] if target in executables else [])
+        has_modes = self._query("config", "--bool", "core.fileMode") != "false"
+        return _CommitTree(self, blobs, targets, executables if has_modes else None)
 
     def content(self, blob: str) -> bytes:
         return next(self._contents([blob]))
@@ -295,10 +301,28 @@ class Repository:
 
 
 class _CommitTree(Tree):
-    def __init__(self, repository: Repository, blobs: Mapping[str, str]) -> None:
+    def __init__(
+        self,
+        repository: Repository,
+        blobs: Mapping[str, str],
+        links: Mapping[str, str],
+        executables: Container[str] | None,
+    ) -> None:
+        """`executables` is None if the modes of the work tree mean nothing, as on Windows."""
         self._repository = repository
         self._blobs = blobs
+        self._links = links
+        self._executables = executables
         self._current = FolderTree(repository.root)
+
+    @property
+    def links(self) -> Mapping[str, str]:
+        return self._links
+
+    def is_executable(self, path: str) -> bool:
+        if self._executables is None:
+            return self._current.is_executable(path)
+        return path in self._executables
 
     def _listing(self) -> Iterable[str]:
         return self._blobs
@@ -328,9 +352,3 @@ def _catalogue(folder: Path) -> str:
         return load_config(folder).catalogue or ""
     except ConfigError:
         return ""
-
-
-def _target(path: str, data: bytes) -> str:
-    """Return the normalized target of a symbolic link."""
-    joined = os.path.normpath(os.path.join(os.path.dirname(path), os.fsdecode(data)))
-    return joined.replace(os.sep, "/")

@@ -1,6 +1,7 @@
 """Detection of changes in the files that services run and read.
 
-A program has the label *code*. Another setting is *different*, because it can weaken a test.
+A program outside the plans' folder has the label *code*. Any other file is *different*, because it
+can weaken a test.
 """
 
 from __future__ import annotations
@@ -18,12 +19,14 @@ from planc.tools.diff.setting_files import holds_settings
 from planc_vocabulary.phrases import first_few
 
 _MAX_LISTED_FILES = 3
+OF_PLANS = "a file in the plans' folder is part of the test"
+OF_SETTINGS = "another setting of a service can hide a bug"
 
 
 def compare(
     old: Revision, new: Revision, usage: DeclarationUsage, files: Mapping[str, str]
-) -> Iterator[Change]:
-    """Yield a change for each reference whose code has changed.
+) -> Iterator[tuple[Change, list[str]]]:
+    """Yield a change for each reference whose code has changed, with the files that it names.
 
     `files` maps the previous paths of plans and libraries to their current paths.
     """
@@ -52,16 +55,23 @@ def compare(
         reached = sorted(users, key=lambda each: (each.plan, each.scenario))
         kind = "container-input" if reference.role else "python"
         is_setting = reference.copied and holds_settings(reference.role, *sides)
-        yield Change(
+        folder = "" if reference.copied else reference.folder
+        paths = [posixpath.normpath(posixpath.join(folder, each)) for each in changed]
+        trees = filter(None, (old.snapshot.files, new.snapshot.files))
+        is_among_plans = any(tree.is_among_plans(each) for tree in trees for each in paths)
+        reason = OF_PLANS if is_among_plans else OF_SETTINGS if is_setting else ""
+        change = Change(
             DIFFERENT,
             kind,
-            _subject(reference, changed),
+            _subject(reference, paths, is_test=bool(reason)),
             new_span=item.span,
             plan=path,
             reaches=tuple(reached),
-            is_tested_code=not (is_setting and reached),
+            is_tested_code=not (reason and reached),
             content=digest([(each, sides[1].get(each)) for each in changed]),
+            reason=reason,
         )
+        yield change, paths
 
 
 def _relative_file_hashes(side: Revision, reference: CodeReference) -> dict[str, str]:
@@ -72,10 +82,13 @@ def _relative_file_hashes(side: Revision, reference: CodeReference) -> dict[str,
     return {posixpath.relpath(path, reference.folder or "."): each for path, each in code.items()}
 
 
-def _subject(reference: CodeReference, changed: list[str]) -> str:
-    if reference.copied and changed == [reference.name]:
+def _subject(reference: CodeReference, paths: list[str], *, is_test: bool) -> str:
+    if reference.copied and paths == [reference.name]:
         return f"the {reference.role or 'file'} {reference.name}"
-    folder = "" if reference.copied else reference.folder
-    paths = [posixpath.normpath(posixpath.join(folder, each)) for each in changed]
     role = reference.role or ("copy of" if reference.copied else "code of")
-    return f"the {role} `{reference.name}` ({first_few(paths, _MAX_LISTED_FILES)})"
+    return f"the {role} `{reference.name}` ({listed(paths, is_test=is_test)})"
+
+
+def listed(files: list[str], *, is_test: bool) -> str:
+    """A reviewer must see each file of a test, but only some of the tested system."""
+    return first_few(files, len(files) if is_test else _MAX_LISTED_FILES)

@@ -16,6 +16,7 @@ from planc.diagnostics import Diagnostic
 from planc.source import SourceFile, Span
 from planc.tools.diff.check_code.reader import CheckCode, PytestSetup
 from planc.tools.diff.check_code.references import CheckReference
+from planc.tools.diff.command_files import CommandFiles
 from planc.tools.diff.config_comparison import Settings
 from planc.tools.diff.coverage_comparison import CoverageConfigs
 from planc.tools.diff.referenced_code_discovery import Code
@@ -38,6 +39,8 @@ class Snapshot:
     """The plans and folders that `removed:` in planc.yaml lists, with the reasons."""
     code: Code = field(default_factory=dict)
     """The files that services may run or read."""
+    files: CommandFiles | None = None
+    """All files of the project, which are read on demand."""
     checks: Mapping[CheckReference, CheckCode] = field(default_factory=dict)
     """What the checks, the clients and the test commands run and read."""
     pytest: PytestSetup | None = None

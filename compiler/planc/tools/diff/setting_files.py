@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from planc.tools.diff.check_code.file_contents import content_digest
+from planc.tools.diff.check_code.file_contents import SHELL, content_digest
 from planc.tools.diff.digests import digest
 from planc_vocabulary.source_languages import language_of
 
@@ -13,6 +13,7 @@ _OF_BUILDS = ("build context", "Dockerfile")
 _OF_ANY_CONTENT = ("", "mount")
 """The roles that do not say what a file is for. A copied file has the empty one."""
 _OTHER_PROGRAMS = (".rb", ".php", ".cs", ".ex", ".erl", ".scala", ".jar", "package.json")
+_PROGRAM_HEADS = (b"#!", b"\x7fELF")
 _LINE_FORMATS = (".conf", ".cfg", ".cnf", ".ini", ".properties")
 _COMMENT = re.compile(r"\s*(#(?!include).*|;.*\w.*)?")
 _ASSIGNMENT = re.compile(r"^(\s*[\w.-]+)\s*=\s*")
@@ -23,6 +24,10 @@ def holds_settings(role: str, old: Iterable[str], new: Iterable[str]) -> bool:
     if role in _OF_ANY_CONTENT:
         return not (_has_program(old) and _has_program(new))
     return role not in _OF_BUILDS
+
+
+def is_program(path: str, data: bytes) -> bool:
+    return data.startswith(_PROGRAM_HEADS) or _has_program([path]) or path.endswith(SHELL)
 
 
 def _has_program(paths: Iterable[str]) -> bool:

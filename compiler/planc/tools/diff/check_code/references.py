@@ -56,16 +56,16 @@ def _named_by(item: m.Item, find: Declarations, around: list[m.Item]) -> Iterato
         ) if ":" in target:
             yield Kind.PYTHON, target
         case m.ExecCall():
-            yield Kind.COMMAND, " ".join(_texts(item.command, find))
+            yield Kind.COMMAND, " ".join(texts_of(item.command, find))
             given = tuple(each for each in m.walk(item.command) if _is_local(each))
         case m.Suite():
-            yield Kind.TESTS, " ".join(_texts(item.command, find))
+            yield Kind.TESTS, " ".join(texts_of(item.command, find))
             given = item.env
         case m.FaultUse():
             given = item.arguments
     if any(map(_is_local, m.walk(given))):
         given = (given, *map(_local_values, around))
-    yield from ((Kind.ARGUMENT, text) for text in _texts(given, find) if "." in text)
+    yield from ((Kind.ARGUMENT, text) for text in texts_of(given, find) if "." in text)
 
 
 def _is_local(part: m.Part) -> bool:
@@ -80,7 +80,7 @@ def _local_values(item: m.Item) -> object:
     return item.value if isinstance(item, m.Bind) else ()
 
 
-def _texts(value: object, find: Declarations) -> Iterator[str]:
+def texts_of(value: object, find: Declarations) -> Iterator[str]:
     """Yield the strings of a value. A star stands for each part that is not a constant."""
     for part in m.walk(value):
         match part:
@@ -90,4 +90,4 @@ def _texts(value: object, find: Declarations) -> Iterator[str]:
                 pieces = (getattr(each, "value", each) for each in part.parts)
                 yield "".join(each if isinstance(each, str) else "*" for each in pieces)
             case m.Reference(means="let") if isinstance(let := find(part.key), m.Let):
-                yield from _texts(let.value, find)
+                yield from texts_of(let.value, find)

@@ -49,6 +49,8 @@ def to_diagnostic(change: Change, context: RenderContext) -> Diagnostic:
     notes = [format_affected(change, all=True), KINDS[change.kind]]
     if change.allowed is not None:
         notes.insert(0, f'allowed: "{change.allowed.reason}"')
+    elif change.fails(context.failing) and change.is_unproven:
+        notes.insert(0, f"stopped, because {change.explanation}")
     advice = f"if this is intended, run: {accepting_command(context)}"
     return Diagnostic(
         CODES[change.verdict],

@@ -104,6 +104,8 @@ def _row(change: Change, context: RenderContext) -> str:
         cell_lines.append(escape(reached))
     if change.allowed is not None:
         cell_lines.append(f"allowed: “{escape(change.allowed.reason)}”")
+    elif change.fails(context.failing) and change.is_unproven:
+        cell_lines.append(escape_message(f"stopped, because {change.explanation}"))
     return f"| {_SIGNS[change.label]} | {_lines(change)} | {'<br>'.join(cell_lines)} |"
 
 

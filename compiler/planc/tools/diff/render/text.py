@@ -72,6 +72,7 @@ def _change(change: Change, indent: str, width: int, context: RenderContext) -> 
     if change.allowed is not None:
         lines.append(f'{continuation_indent}allowed: "{change.allowed.reason}"')
     elif _is_stopped(change, context):
+        lines.append(f"{continuation_indent}stopped, because {change.explanation}")
         lines.append(f"{continuation_indent}needs {accepting_line(change, context)}")
     return lines
 
