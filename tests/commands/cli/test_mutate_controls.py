@@ -22,7 +22,7 @@ scenario "weak <b>" {
   expect call kv.read("a") has code == 200
 }
 scenario "nothing to break" {
-  expect log(n1) == ""
+  expect log(n1) contains "listening"
 }
 scenario "as fast as ever" {
   run traffic for 3s

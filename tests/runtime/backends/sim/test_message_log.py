@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from itertools import pairwise
+from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
@@ -12,6 +13,8 @@ import pytest
 from planc_runtime.backends.sim import message_log
 from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.interfaces.message_summary import summarize_message
+from planc_runtime.report.jsonl_reader import read_records
+from support.running import ran
 
 
 @pytest.mark.parametrize(
@@ -129,3 +132,46 @@ def test_a_log_that_is_full_keeps_its_start_and_its_end(monkeypatch: pytest.Monk
     monkeypatch.setattr(message_log, "MAX_HELD_BYTES", 1)
     times = {row["t"] for row in rows_of_long_run(100)}
     assert (100 in times, 4000 in times) == (True, False)
+
+
+CHATTER = """import asyncio
+
+async def main(node):
+    await asyncio.start_server(lambda *_: None, node.ip, node.ports["http"])
+    other = next(each for each in node.peers if each.name != node.name)
+    out, _ = await asyncio.get_running_loop().create_datagram_endpoint(
+        asyncio.DatagramProtocol, remote_addr=(other.ip, 9000)
+    )
+    while True:
+        out.sendto(b"ping")
+        await asyncio.sleep(0.02)
+"""
+FAILS_EARLY = """plan "Chatter"
+service peer {
+  python "chatter:main"
+  ports  http 8000
+  ready  tcp on http
+}
+cluster peers { nodes 2 of peer }
+scenario "fails early" {
+  wait 10s
+  expect not n1.running
+  wait 40s
+}
+"""
+
+
+def test_a_run_stores_the_messages_around_its_failure(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(message_log, "MAX_MESSAGES", 2000)
+    (tmp_path / "plans").mkdir()
+    (tmp_path / "plans/chatter.py").write_text(CHATTER)
+    (tmp_path / "planc.yaml").write_text("backend: sim\n")
+    monkeypatch.chdir(tmp_path)
+
+    ran(tmp_path, FAILS_EARLY)
+
+    rows = list(read_records(next(tmp_path.rglob("messages.jsonl")), "t"))
+    assert {9, 10, 11} <= {int(row["t"]) for row in rows}
+    assert any("omitted" in row for row in rows)
