@@ -39,9 +39,12 @@ class ProcessStatus:
         threads = (ProcessStatus.read(int(each)) for each in os.listdir(f"/proc/{self.pid}/task"))
         return {each.inner_pid: each.pid for each in threads if each is not None}
 
+    def catches(self, number: int) -> bool:
+        return bool(self.caught >> number - 1 & 1)
+
     def handles(self, number: int) -> bool:
         """Return whether the main thread would run a handler for a signal."""
-        return bool((self.caught & ~self.blocked) >> number - 1 & 1)
+        return self.catches(number) and not self.blocked >> number - 1 & 1
 
     def dies_of(self, number: int) -> bool:
         """Return whether a signal would end the process without running any of its code."""
