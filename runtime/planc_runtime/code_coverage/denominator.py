@@ -181,7 +181,7 @@ class _Selection:
             for path in self._tree.files_in(language)
             if not path.startswith("../") or _top_folder(path) in neighbours
         }
-        if self._only_stands_in(loaded):
+        if self._are_doubles(loaded):
             listed = by_commands | set(filter(self._is_among_plans, listed))
         tests = find_tests(self._tree, language, listed, loaded)
         paths = loaded | {path for path in listed - tests if self._is_source(path)}
@@ -199,7 +199,7 @@ class _Selection:
         generated = {e for e in selected if generated_from(root / e) is not None}
         return selected - generated - (self._helpers() - self._run_by_processes)
 
-    def _only_stands_in(self, loaded: set[str]) -> bool:
+    def _are_doubles(self, loaded: set[str]) -> bool:
         """Return whether the files that nodes loaded in a language are all test doubles."""
         has_system = not all(map(self._is_among_plans, self._run_by_nodes))
         return has_system and bool(loaded) and all(map(self._is_among_plans, loaded))

@@ -1,4 +1,4 @@
-"""Recognition of a project's own tests by their content, wherever they lie.
+"""Recognition of a project's own tests by their content, in any folder.
 
 A test uses a test framework. The other files of a folder that consists of tests support them.
 """

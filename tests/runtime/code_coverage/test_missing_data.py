@@ -231,7 +231,7 @@ def test_a_program_that_is_older_than_its_source(tmp_path):
     assert "outdated: n1: `server` is older than main.go" in output
 
 
-def test_a_panic_during_the_last_stop_is_reported(tmp_path):
+def test_a_panic_during_a_stop_is_reported_and_the_end_sends_no_stop_signal(tmp_path):
     root = build("go", tmp_path, "true")
     handler = """package main
 import ("os"; "os/signal"; "syscall")
@@ -245,6 +245,11 @@ func init() {
     write(root, {"stop.go": handler, "plans/shop.plan": plan, "planc.yaml": GATED})
     shell(SERVICES["go"].build, root)
 
+    assert "lost" not in planc(root, "run")[1]
+    assert ran("go", root)["plain"]
+
+    stops = CALM.replace("{ ", "{\n").replace(" }", "\nrestart n1\n}")
+    write(root, {"plans/shop.plan": PLAN % (command_of("go", root), stops)})
     assert "without saving the lines that ran after its stop signal" in planc(root, "run")[1]
 
 

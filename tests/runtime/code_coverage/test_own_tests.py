@@ -1,4 +1,4 @@
-"""The project's own tests count only if a node ran them, wherever they lie."""
+"""The project's own tests count only if a node ran them, in any folder."""
 
 import pytest
 

@@ -25,7 +25,7 @@ from planc_runtime.optional.backends.docker.host_image_builder import bind_mount
 from planc_runtime.optional.backends.docker.launcher_server import tree_root
 from planc_runtime.optional.backends.docker.node_disk import FileAccess, give_files
 from planc_runtime.optional.linux.coverage_snapshot.node_recorder import NodeRecorder
-from planc_runtime.optional.linux.coverage_snapshot.snapshot import has_counters, save_processes
+from planc_runtime.optional.linux.coverage_snapshot.snapshot import save_processes, saves_at_exit
 
 _MOUNT = PurePosixPath("/.planc-coverage")
 _DATA, _STARTUP = _MOUNT / "data", _MOUNT / "startup"
@@ -80,11 +80,11 @@ class ContainerCoverage:
         self._current = self._recorders[spec.image]
         return self._current
 
-    async def has_counters(self, pid: int) -> bool:
-        """Return whether a running container may count its lines."""
+    async def saves_at_exit(self, pid: int) -> bool:
+        """Return whether a running container may need to exit to save its data."""
         if self._current is not None:
             with suppress(CannotRun, OSError):
-                return await self._access.in_thread(has_counters, tree_root(pid))
+                return await self._access.in_thread(saves_at_exit, tree_root(pid))
         return self.is_measured
 
     async def save(self, pid: int, signal_name: str, *, is_paused: bool) -> None:

@@ -302,7 +302,7 @@ class DockerNode:
     async def shut_down(self) -> None:
         """End the node after its scenario. Many programs save their coverage only at an exit."""
         running = None if self.pauses else self.incarnation
-        needs_exit = running is not None and await self.coverage.has_counters(running.pid)
+        needs_exit = running is not None and await self.coverage.saves_at_exit(running.pid)
         await (self.stop() if needs_exit else self.kill())
 
     async def signal(self, name: str) -> Evidence:

@@ -24,7 +24,7 @@ from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPoli
 from planc_runtime.optional.backends.local.private_project import PrivateProject
 from planc_runtime.optional.linux.coverage_snapshot.node_recorder import NodeRecorder
 from planc_runtime.optional.linux.coverage_snapshot.snapshot import TIMEOUT as SAVE_TIMEOUT
-from planc_runtime.optional.linux.coverage_snapshot.snapshot import has_counters, save_processes
+from planc_runtime.optional.linux.coverage_snapshot.snapshot import save_processes, saves_at_exit
 from planc_runtime.optional.linux.host_faults.fault_rule_merging import ActiveRules
 from planc_runtime.optional.linux.host_faults.write_journal import sync_saved
 from planc_runtime.optional.linux.process import process_tree_signals
@@ -234,13 +234,13 @@ class LocalNode:
 
     async def shut_down(self) -> None:
         """End the node after its scenario. Many programs save their coverage only at an exit."""
-        await (self.stop() if not self.pauses and await self._has_counters() else self.kill())
+        await (self.stop() if not self.pauses and await self._saves_at_exit() else self.kill())
 
-    async def _has_counters(self) -> bool:
+    async def _saves_at_exit(self) -> bool:
         if self._coverage is None or self.incarnation is None:
             return False
         root = self.incarnation.started.result().node_supervisor
-        return await asyncio.to_thread(has_counters, root)
+        return await asyncio.to_thread(saves_at_exit, root)
 
     async def _save_coverage(self, incarnation: Incarnation, number: int) -> None:
         if self._coverage is not None:

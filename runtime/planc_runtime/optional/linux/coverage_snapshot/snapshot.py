@@ -66,13 +66,24 @@ def save_processes(root: int, folder: Path, number: int, is_paused: bool) -> lis
     return found
 
 
-def has_counters(root: int) -> bool:
-    """Return whether any descendant of `root` may count its lines."""
+def saves_at_exit(root: int) -> bool:
+    """Return whether any descendant of `root` may have counters that only its exit saves.
+
+    A shutdown can take a cluster many seconds, and a run without coverage has none.
+    """
     for process in filter(None, (ProcessStatus.read(e.pid) for e in procfs.descendants(root))):
         with suppress(OSError):
             program, _ = _inspect(process)
+            if program.language is Language.GO and _has_readable_memory(process.pid):
+                continue
             if program.is_instrumented or program.language not in (None, *COMPILED):
                 return True
+    return False
+
+
+def _has_readable_memory(pid: int) -> bool:
+    with suppress(OSError), open(f"/proc/{pid}/mem", "rb"):
+        return True
     return False
 
 
