@@ -51,6 +51,10 @@ _CONCATENATED = (9 << 6) | 9
 _DROP, _ACCEPT = 0, 1
 _OWNED_TABLE, _SET_WITH_TIMEOUTS, _SET_FILLED_BY_RULES = 0x2, 0x10, 0x20
 _RESET = 1
+_MAX_BATCH_BYTES = 200_000
+"""Linux's default send buffer has 212,992 bytes."""
+_MAX_ELEMENTS = 512
+"""The number of set elements in one message, whose attributes have at most 64 KiB each."""
 _ELEMENT_HEAD = 12
 """The offset of the key in a set element, after three nested attribute headers."""
 
@@ -245,7 +249,7 @@ class Table(Netlink):
         self.commit([self._rule(chain, rule, CREATE) for rule in rules])
 
     def change(self, name: str, add: Iterable[bytes], remove: Iterable[bytes]) -> None:
-        """Add and remove the keys of a set atomically. The counters of new keys start at 0."""
+        """Add and remove the keys of a set in one batch. The counters of new keys start at 0."""
         if batch := self.changes(name, add, remove):
             self.commit(batch)
 
@@ -253,19 +257,16 @@ class Table(Netlink):
         """Return the messages that change a set, which can be committed with those of other
         tables.
         """
-        batch = []
-        if removed := _encode_elements(remove, b""):
-            batch.append(self._elements(_DEL_ELEMENT, 0, name, removed))
-        if new := _encode_elements(add, _COUNTER):
-            batch.append(self._elements(_NEW_ELEMENT, CREATE, name, new))
-        return batch
+        return [
+            *self._elements(_DEL_ELEMENT, 0, name, _encode_elements(remove, b"")),
+            *self._elements(_NEW_ELEMENT, CREATE, name, _encode_elements(add, _COUNTER)),
+        ]
 
     def replacement(self, name: str, keys: Iterable[bytes], seconds: float) -> list[bytes]:
         """Return the messages that replace all keys of a set with keys that expire."""
-        batch = [self._message(_DEL_ELEMENT, 0, self._name_attribute + text(2, name))]
-        if new := _encode_elements(keys, attribute(4, struct.pack(">Q", int(seconds * 1000)))):
-            batch.append(self._elements(_NEW_ELEMENT, CREATE, name, new))
-        return batch
+        flush = self._message(_DEL_ELEMENT, 0, self._name_attribute + text(2, name))
+        new = _encode_elements(keys, attribute(4, struct.pack(">Q", int(seconds * 1000))))
+        return [flush, *self._elements(_NEW_ELEMENT, CREATE, name, new)]
 
     def counts(self, name: str) -> dict[bytes, int]:
         """Return the number of packets that matched each key of a set."""
@@ -279,7 +280,15 @@ class Table(Netlink):
         return found
 
     def commit(self, batch: list[bytes]) -> None:
-        """Send a batch, which the kernel applies atomically."""
+        """Send a batch, which the kernel applies atomically.
+
+        A batch that would not fit into the socket's buffer, as for a fault on thousands of links,
+        is applied in parts.
+        """
+        if len(batch) > 1 and sum(map(len, batch)) > _MAX_BATCH_BYTES:
+            self.commit(batch[: len(batch) // 2])
+            self.commit(batch[len(batch) // 2 :])
+            return
         batch_header = struct.pack(">BBH", 0, 0, _SUBSYSTEM)
         begin = message(_BEGIN, 0, batch_header, 0)
         end = message(_END, 0, batch_header, 0)
@@ -298,10 +307,12 @@ class Table(Netlink):
         body = self._name_attribute + text(2, chain) + nested(4, *rule)
         return self._message(_NEW_RULE, flags, body)
 
-    def _elements(self, kind: int, flags: int, name: str, elements: list[bytes]) -> bytes:
-        return self._message(
-            kind, flags, self._name_attribute + text(2, name) + nested(3, *elements)
-        )
+    def _elements(self, kind: int, flags: int, name: str, elements: list[bytes]) -> list[bytes]:
+        head = self._name_attribute + text(2, name)
+        return [
+            self._message(kind, flags, head + nested(3, *elements[first : first + _MAX_ELEMENTS]))
+            for first in range(0, len(elements), _MAX_ELEMENTS)
+        ]
 
     def _message(self, kind: int, flags: int, body: bytes) -> bytes:
         head = struct.pack(">BBH", self._family, 0, 0)
@@ -309,7 +320,7 @@ class Table(Netlink):
 
 
 def _encode_elements(keys: Iterable[bytes], more: bytes) -> list[bytes]:
-    """Encode set elements for keys of equal length. A partition can have hundreds."""
+    """Encode set elements for keys of equal length. A partition can have thousands."""
     found = list(keys)
     if not found:
         return []

@@ -7,18 +7,15 @@ socket immediately. The client is thread-safe.
 
 from __future__ import annotations
 
-import json
 import socket
 import threading
 from typing import Any
 
 from planc_runtime.errors import CannotRun
+from planc_runtime.optional.linux.netns import json_packets
 
 _TIMEOUT = 30.0
 """Timeout in seconds. The server responds in microseconds unless the host is overloaded."""
-_MAX_MESSAGE = 1 << 17
-_MAX_DESCRIPTORS = 4
-"""The maximum number of descriptors in one response."""
 
 
 class NetnsError(OSError):
@@ -49,20 +46,16 @@ class NetnsClient:
         self, op: str, given: tuple[int, ...] = (), **arguments: Any
     ) -> tuple[Any, list[int]]:
         """Send a request with descriptors, and return its result and the descriptors received."""
-        request = json.dumps({"op": op, **arguments}, separators=(",", ":")).encode()
         try:
             with self._lock:
-                socket.send_fds(self._channel, [request], given)
-                answer, passed, _, _ = socket.recv_fds(
-                    self._channel, _MAX_MESSAGE, _MAX_DESCRIPTORS
-                )
+                json_packets.send(self._channel, {"op": op, **arguments}, given)
+                message, passed = json_packets.receive(self._channel)
         except OSError as error:
             raise CannotRun(
                 f"the test network does not respond: {error.strerror or error}"
             ) from None
-        if not answer:
+        if message is None:
             raise CannotRun("the test network is gone: its supervisor was terminated externally")
-        message = json.loads(answer)
         if "reason" in message:
             raise NetnsError(message["errno"], message["reason"])
         return message["reply"], passed

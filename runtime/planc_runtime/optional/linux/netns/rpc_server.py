@@ -10,7 +10,6 @@ host without privileges and without entering a namespace.
 
 from __future__ import annotations
 
-import json
 import os
 import select
 import socket
@@ -18,7 +17,13 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from planc_runtime.interfaces.name_table import NameTable
-from planc_runtime.optional.linux.netns import dns_server, hosts_files, namespaces, tcp_reset
+from planc_runtime.optional.linux.netns import (
+    dns_server,
+    hosts_files,
+    json_packets,
+    namespaces,
+    tcp_reset,
+)
 from planc_runtime.optional.linux.netns.bridge import INTERFACE, Bridge, Pair
 from planc_runtime.optional.linux.netns.file_view import builder
 from planc_runtime.optional.linux.netns.native_socket_redirection import NativeSocketHandler
@@ -30,9 +35,6 @@ from planc_runtime.optional.linux.netns.traffic_steering import PortLink, Steeri
 
 USERNS, ROOT, REDIRECT, LOOPBACK = "userns", "root", "redirect", "loopback"
 """The names of the network modes."""
-
-MAX_MESSAGE = 1 << 17
-"""The maximum size of a request or response in bytes."""
 
 
 class WithDescriptors(NamedTuple):
@@ -98,14 +100,13 @@ class NetnsServer:
 
     def _handle_request(self, connection: socket.socket) -> bool:
         try:
-            request, given, _, _ = socket.recv_fds(connection, MAX_MESSAGE, 1)
+            message, given = json_packets.receive(connection)
         except ConnectionError:
             return False
-        if not request:
+        if message is None:
             return False
         passed: list[int] = []
         try:
-            message = json.loads(request)
             if given:
                 message["descriptor"] = given[0]
             reply = getattr(self, f"_do_{message.pop('op')}")(**message)
@@ -116,7 +117,7 @@ class NetnsServer:
             where = error.filename or "the network"
             response = {"errno": error.errno, "reason": f"{where}: {error.strerror}"}
         try:
-            socket.send_fds(connection, [json.dumps(response).encode()], passed)
+            json_packets.send(connection, response, passed)
         except ConnectionError:
             return False
         finally:
@@ -262,13 +263,13 @@ class NetnsServer:
         return [[*pair, count] for pair, count in packets.items()]
 
     def _do_calls(self) -> object:
-        """Return the called hosts by caller, or None if they are unknown or too many to send."""
+        """Return the called hosts by caller, or None if they are unknown."""
         if (pairs := self._bridge.calls()) is None:
             return None
         called: dict[str, list[str]] = {}
         for source, target in pairs:
             called.setdefault(source, []).append(target)
-        return called if len(json.dumps(called)) < MAX_MESSAGE // 2 else None
+        return called
 
     def _do_shape(self, rules: list[tuple[str, str, dict[str, Any] | None]], seed: str) -> None:
         self._steering.shape([((a, b), rule) for a, b, rule in rules], seed)

@@ -14,7 +14,6 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
-import json
 import os
 import socket
 import struct
@@ -23,7 +22,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from planc_host.system_calls.parent_death import die_with_parent
-from planc_runtime.optional.linux.netns import namespaces, nftables
+from planc_runtime.optional.linux.netns import json_packets, namespaces, nftables
 from planc_runtime.optional.linux.netns.bridge import BRIDGE, INTERFACE, Bridge, Host, Pair
 from planc_runtime.optional.linux.netns.ethernet_frames import STEERED
 from planc_runtime.optional.linux.netns.userspace_ethernet_switch import Switch
@@ -202,13 +201,13 @@ class Steering:
     def _request(self, order: dict[str, Any]) -> Any:
         assert self._channel is not None
         try:
-            self._channel.send(json.dumps(order).encode())
-            answer = self._channel.recv(1 << 18)
+            json_packets.send(self._channel, order)
+            answer, _ = json_packets.receive(self._channel)
         except ConnectionError:
-            answer = b""
-        if not answer:
+            answer = None
+        if answer is None:
             raise OSError(32, "the process has exited", "the switch")
-        return json.loads(answer)
+        return answer
 
 
 def _with_ports(rule: Shape | None, ports: dict[str, Any]) -> Shape | None:

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import ctypes
 import heapq
-import json
 import os
 import select
 import socket
@@ -18,7 +17,7 @@ import time
 from collections import Counter
 from typing import Any
 
-from planc_runtime.optional.linux.netns import ethernet_frames, socket_filter
+from planc_runtime.optional.linux.netns import ethernet_frames, json_packets, socket_filter
 from planc_runtime.optional.linux.netns.link_impairment import Departures, Link
 from planc_runtime.optional.linux.netns.probe_socket import ETHERTYPE
 from planc_runtime.optional.linux.netns.reply_cutter import ReplyCutter
@@ -173,14 +172,13 @@ class Switch:
     def _handle(self) -> bool:
         """Handle one request. Return False if the channel has closed."""
         try:
-            message = self._channel.recv(1 << 17)
+            order, _ = json_packets.receive(self._channel)
         except OSError:
             return False
-        if not message:
+        if order is None:
             return False
-        order = json.loads(message)
         if "cutter" in order:
-            self._channel.send(json.dumps(self._change_cutter(**order["cutter"])).encode())
+            json_packets.send(self._channel, self._change_cutter(**order["cutter"]))
             return True
         if "links" in order:
             for one in order["links"]:
@@ -191,13 +189,13 @@ class Switch:
             for route in self._routes.values():
                 if order["fault"] in route.port_faults:
                     total.update(route.port_faults[order["fault"]][2].counts)
-            self._channel.send(json.dumps(total).encode())
+            json_packets.send(self._channel, total)
             return True
         answer = [
             [key.hex(), {**route.link.counts, "overrun": overrun}]
             for key, route in self._routes.items()
         ]
-        self._channel.send(json.dumps(answer).encode())
+        json_packets.send(self._channel, answer)
         return True
 
     def _change_cutter(self, step: str, fault: int, key: str, **settings: Any) -> Any:

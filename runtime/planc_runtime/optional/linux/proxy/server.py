@@ -9,7 +9,6 @@ identifies hosts by the last octet of their address and does not know their name
 from __future__ import annotations
 
 import asyncio
-import json
 import os
 import signal
 import socket
@@ -17,6 +16,7 @@ import sys
 from typing import Any
 
 from planc_host.system_calls.parent_death import die_with_parent
+from planc_runtime.optional.linux.netns import json_packets
 from planc_runtime.optional.linux.process import libc
 from planc_runtime.optional.linux.proxy import partition_table
 from planc_runtime.optional.linux.proxy.connection_relay import Relay
@@ -29,7 +29,6 @@ from planc_runtime.optional.linux.proxy.route_resolver import (
     socket_name,
 )
 
-_MAX_MESSAGE = 1 << 17
 Pair = tuple[int, int]
 
 
@@ -143,7 +142,6 @@ async def _run(control: socket.socket, prefix: str) -> None:
     resolvers.listen(512)
     resolvers.setblocking(False)
     loop.add_reader(resolvers, _accept_resolver, proxy_address, resolvers)
-    control.setblocking(False)
     loop.add_reader(control, _on_control, proxy_address, control, finished)
     await finished
 
@@ -152,20 +150,18 @@ def _on_control(
     proxy_address: ProxyServer, control: socket.socket, finished: asyncio.Future[None]
 ) -> None:
     try:
-        request = control.recv(_MAX_MESSAGE)
-    except BlockingIOError:
-        return
+        request, _ = json_packets.receive(control)
     except ConnectionError:
-        request = b""
-    if not request:
+        request = None
+    if request is None:
         if not finished.done():
             finished.set_result(None)
         return
     try:
-        answer = {"reply": proxy_address.answer(json.loads(request))}
+        answer = {"reply": proxy_address.answer(request)}
     except OSError as error:
         answer = {"errno": error.errno, "reason": error.strerror}
-    control.send(json.dumps(answer).encode())
+    json_packets.send(control, answer)
 
 
 def _accept_resolver(proxy_address: ProxyServer, resolvers: socket.socket) -> None:

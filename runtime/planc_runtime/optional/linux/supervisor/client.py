@@ -24,7 +24,7 @@ import planc_vocabulary
 from planc_host.system_calls.resources import original_descriptor_limit
 from planc_runtime.errors import CannotRun
 from planc_runtime.optional.linux.process.libc import watch_process
-from planc_runtime.optional.linux.supervisor.json_lines import LineBuffer, Message, encode
+from planc_runtime.optional.linux.supervisor.json_lines import LineBuffer, Message, Outbox
 
 T = TypeVar("T")
 
@@ -112,6 +112,7 @@ class SupervisorClient:
         self._loop = asyncio.get_running_loop()
         self._ready: asyncio.Future[None] = self._loop.create_future()
         self._reader = self._loop.create_task(self._read())
+        self._outbox = Outbox(connection, self._watch_writable)
 
     @classmethod
     async def open(cls, config: SupervisorConfig, log: Path) -> SupervisorClient:
@@ -177,7 +178,7 @@ class SupervisorClient:
             self._loop.create_future(),
         )
         self._incarnations[key] = incarnation
-        await self._send(
+        self._send(
             op="start",
             key=key,
             argv=argv,
@@ -200,14 +201,14 @@ class SupervisorClient:
             await asyncio.shield(incarnation.started)
         except asyncio.CancelledError:
             # The caller will never get a handle, so the program must not keep running.
-            await self._send(op="kill", key=key, save=0)
+            self._send(op="kill", key=key, save=0)
             raise
         return incarnation
 
     async def send(self, incarnation: Incarnation, op: str, **arguments: Any) -> None:
         """Send a request whose only response is the exit of the incarnation."""
         if not incarnation.ended.done():
-            await self._send(op=op, key=incarnation.key, **arguments)
+            self._send(op=op, key=incarnation.key, **arguments)
 
     async def request(self, incarnation: Incarnation, op: str, **arguments: Any) -> Message | None:
         """Send a request and wait for the response. Return None if the incarnation exits first."""
@@ -216,7 +217,7 @@ class SupervisorClient:
         number = next(self._ids)
         reply: asyncio.Future[Message | None] = self._loop.create_future()
         incarnation.replies[number] = reply
-        await self._send(op=op, key=incarnation.key, id=number, **arguments)
+        self._send(op=op, key=incarnation.key, id=number, **arguments)
         return await reply
 
     def drop(self) -> None:
@@ -235,6 +236,8 @@ class SupervisorClient:
         """
         self.drop()
         await self._reader
+        # Sending fails now, so this discards the rest and stops watching the socket.
+        self._outbox.flush()
         self._connection.close()
         if not await self._wait_exit(within):
             self._process.kill()
@@ -265,9 +268,14 @@ class SupervisorClient:
         self._process.wait()
         return True
 
-    async def _send(self, **message: Any) -> None:
-        with contextlib.suppress(BrokenPipeError, ConnectionResetError):
-            await self._loop.sock_sendall(self._connection, encode(message))
+    def _send(self, **message: Any) -> None:
+        self._outbox.send(message)
+
+    def _watch_writable(self, is_watched: bool) -> None:
+        if is_watched:
+            self._loop.add_writer(self._connection, self._outbox.flush)
+        else:
+            self._loop.remove_writer(self._connection)
 
     async def _read(self) -> None:
         buffer = LineBuffer()

@@ -9,6 +9,7 @@ reused before the last process exits. With a test network, `inherited` is the ch
 
 from __future__ import annotations
 
+import contextlib
 import os
 import selectors
 import signal
@@ -25,7 +26,7 @@ from planc_runtime.optional.linux.netns.rpc_server import (
     enter_namespaces,
 )
 from planc_runtime.optional.linux.process import libc, process_tree_signals
-from planc_runtime.optional.linux.supervisor.json_lines import LineBuffer, Message, encode
+from planc_runtime.optional.linux.supervisor.json_lines import LineBuffer, Message, Outbox, encode
 from planc_runtime.optional.linux.supervisor.node_supervisor import NodeSupervisor
 from planc_runtime.optional.linux.supervisor.reaper import fork_reaper, watch
 
@@ -33,10 +34,11 @@ from planc_runtime.optional.linux.supervisor.reaper import fork_reaper, watch
 class _NodeConnection:
     """The supervisor's connection to one node supervisor."""
 
-    def __init__(self, key: str, pid: int, channel: socket.socket) -> None:
+    def __init__(self, key: str, pid: int, channel: socket.socket, outbox: Outbox) -> None:
         self.key = key
         self.pid = pid
         self.channel = channel
+        self.outbox = outbox
         self.lines = LineBuffer()
         self.ended = False
 
@@ -59,6 +61,7 @@ class Supervisor:
         self._lines = LineBuffer()
         self._nodes: dict[str, _NodeConnection] = {}
         self._selector = selectors.DefaultSelector()
+        self._outbox = self._outbox_of(control)
 
     def run(self) -> None:
         libc.become_subreaper()
@@ -67,9 +70,13 @@ class Supervisor:
             self._selector.register(descriptor, selectors.EVENT_READ)
         if self._server is not None:
             self._selector.register(self._server.channel, selectors.EVENT_READ, self._server)
-        self._send_message({"event": "ready", "pid": os.getpid(), **self._probe_result._asdict()})
+        self._outbox.send({"event": "ready", "pid": os.getpid(), **self._probe_result._asdict()})
         while True:
-            for key, _ in self._selector.select():
+            for key, events in self._selector.select():
+                if events & selectors.EVENT_WRITE:
+                    (key.data.outbox if key.data else self._outbox).flush()
+                if not events & selectors.EVENT_READ:
+                    continue
                 if isinstance(key.data, _NodeConnection):
                     self._read(key.data)
                 elif key.data is not None and key.data is self._server:
@@ -87,6 +94,13 @@ class Supervisor:
             self._server.close()
         process_tree_signals.kill_everything(lambda pid, status: None)
 
+    def _outbox_of(self, channel: socket.socket) -> Outbox:
+        def watch_writable(is_watched: bool) -> None:
+            events = selectors.EVENT_READ | (selectors.EVENT_WRITE if is_watched else 0)
+            self._selector.modify(channel, events, self._selector.get_key(channel).data)
+
+        return Outbox(channel, watch_writable)
+
     def _receive(self) -> bool:
         """Handle pending requests from the test process. Return False if it has disconnected."""
         try:
@@ -98,7 +112,7 @@ class Supervisor:
                 self._start(message)
             elif (connection := self._nodes.get(message["key"])) is not None:
                 # If the node supervisor has just exited, its exit event also resolves this request.
-                _send(connection.channel, message)
+                connection.outbox.send(message)
         return bool(chunk)
 
     def _serve(self, server: NetnsServer) -> None:
@@ -118,14 +132,15 @@ class Supervisor:
             pid = os.fork()
         except OSError as error:
             reason = f"cannot fork its supervisor: {error.strerror}"
-            self._send_message({"key": message["key"], "event": "refused", "reason": reason})
+            self._outbox.send({"key": message["key"], "event": "refused", "reason": reason})
             return
         if pid == 0:
             message["listen"] = "slow_disk" in self._probe_result.capabilities
             message["has_own_network"] = self._server is not None
             _supervise_node(message, child_socket, self._inherited, self._server)
         child_socket.close()
-        connection = _NodeConnection(message["key"], pid, parent_socket)
+        outbox = self._outbox_of(parent_socket)
+        connection = _NodeConnection(message["key"], pid, parent_socket, outbox)
         self._nodes[connection.key] = connection
         self._selector.register(parent_socket, selectors.EVENT_READ, connection)
 
@@ -136,7 +151,7 @@ class Supervisor:
             chunk = b""
         for message in connection.lines.feed(chunk):
             connection.ended = connection.ended or message.get("event") in ("exit", "refused")
-            self._send_message(message)
+            self._outbox.send(message)
         if not chunk:
             self._forget(connection)
 
@@ -153,7 +168,7 @@ class Supervisor:
                 "status": -signal.SIGKILL,
                 "pids": killed,
             }
-            self._send_message({**event, "ms": None, "forced": False})
+            self._outbox.send({**event, "ms": None, "forced": False})
 
     def _kill_orphans(self) -> list[int]:
         """Kill the orphans of a node supervisor that was killed externally."""
@@ -165,17 +180,6 @@ class Supervisor:
             killed += process_tree_signals.kill_descendants(self._server.sandbox)
         return killed
 
-    def _send_message(self, message: Message) -> None:
-        _send(self._control, message)
-
-
-def _send(channel: socket.socket, message: Message) -> None:
-    try:
-        channel.sendall(encode(message))
-    except OSError:
-        # The peer has exited, which the next read detects.
-        return
-
 
 def _enter_host(server: NetnsServer, message: Message, channel: socket.socket) -> bool:
     """Move this node supervisor to its node's host. Report a failure and return False."""
@@ -184,7 +188,8 @@ def _enter_host(server: NetnsServer, message: Message, channel: socket.socket) -
         server.enter_host(host, view=message["view"], sandbox=message["sandbox"])
     except OSError as error:
         reason = f"cannot enter its host: {error.filename or 'setns'}: {error.strerror}"
-        _send(channel, {"key": message["key"], "event": "refused", "reason": reason})
+        with contextlib.suppress(OSError):
+            channel.sendall(encode({"key": message["key"], "event": "refused", "reason": reason}))
         return False
     return True
 
