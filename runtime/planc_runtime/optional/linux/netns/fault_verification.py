@@ -34,6 +34,14 @@ PROBE_TIMEOUT = 5.0
 host may be busy, and only a failed verification waits this long.
 """
 _SHOWN = 4
+_MAX_PROBED = 200
+"""More probes at once would overflow a socket's buffer, or use up the file descriptors."""
+
+
+def sample(pairs: Iterable[Pair]) -> list[Pair]:
+    """Return the links that get a probe. A large fault has them evenly spread."""
+    ordered = sorted(pairs)
+    return ordered[:: len(ordered) // _MAX_PROBED + 1]
 
 
 async def verify(
@@ -52,17 +60,17 @@ async def verify(
 
 async def _verify_drops(network: NetnsNetwork, pairs: Pairs) -> Evidence:
     before = counts(network, "cut")
-    for source, target in pairs:
+    probed = sample(pairs)
+    for source, target in probed:
         network.prober.send(source, target)
-    missing = await _until_counted(network, "cut", before, pairs)
-    return link_evidence("packets are dropped", f"{len(pairs)} probes dropped", pairs, missing)
+    missing = await _until_counted(network, "cut", before, probed)
+    return link_evidence("packets are dropped", f"{len(probed)} probes dropped", pairs, missing)
 
 
 async def _verify_refusals(network: NetnsNetwork, pairs: Pairs) -> Evidence:
     before = counts(network, "refuse")
-    probed_pairs = [
-        pair for pair in sorted(pairs) if network.rules.of(pair) == LinkRule(refuse=True)
-    ]
+    testable = [pair for pair in pairs if network.rules.of(pair) == LinkRule(refuse=True)]
+    probed_pairs = sample(testable)
     attempts = [
         attempt for pair in probed_pairs for attempt in _connection_attempts(network, *pair)
     ]
@@ -71,7 +79,7 @@ async def _verify_refusals(network: NetnsNetwork, pairs: Pairs) -> Evidence:
     finally:
         for attempt in attempts:
             attempt.close()
-    untested = len(pairs) - len(probed_pairs)
+    untested = len(pairs) - len(testable)
     untested_note = f", {untested} links with other faults not tested" if untested else ""
     return link_evidence(
         "connections refused", f"{len(probed_pairs)} attempts reset{untested_note}", pairs, missing
@@ -94,7 +102,7 @@ def _connection_attempts(
 
 async def _verify_impairment(network: NetnsNetwork, pairs: Pairs) -> Evidence:
     """Verify that probes pass through the switch and are delayed enough."""
-    rules = {pair: rule for pair in sorted(pairs) if not (rule := network.rules.of(pair)).cut}
+    rules = {pair: rule for pair in sample(pairs) if not (rule := network.rules.of(pair)).cut}
     before = {pair: state.get("probes", 0) for pair, state in switch_counts(network).items()}
     times = await asyncio.gather(*(_timed(network, *row) for row in rules.items()))
     after = switch_counts(network)

@@ -30,6 +30,7 @@ from planc_runtime.optional.linux.netns.fault_verification import (
     describe_arrivals,
     describe_links,
     link_evidence,
+    sample,
     switch_counts,
     verify,
 )
@@ -146,7 +147,7 @@ def _limit_backoff(network: NetnsNetwork, pairs: Pairs, seconds: float) -> Evide
 async def _verify_healed(
     network: NetnsNetwork, pairs: Pairs, affected: Counter[str], changes: Changes
 ) -> Evidence:
-    healthy_pairs = sorted(pair for pair, (_, current) in changes.items() if current == LinkRule())
+    healthy_pairs = sample(pair for pair, (_, current) in changes.items() if current == LinkRule())
     arrivals = await asyncio.gather(
         *(network.prober.probe(*p, within=PROBE_TIMEOUT) for p in healthy_pairs)
     )

@@ -22,6 +22,7 @@ from planc_runtime.optional.linux.netns.fault_verification import (
     describe_arrivals,
     describe_links,
     link_evidence,
+    sample,
 )
 from planc_runtime.optional.linux.netns.link_fault_handle import LinkFaultHandle, inactive_handle
 from planc_runtime.optional.linux.netns.rpc_client import NetnsError
@@ -109,7 +110,9 @@ async def _verify(
     if rule.refuse:
         probed = frozenset(pair for pair in pairs if not _is_cut(network, pair))
         wrong = await _mismatches(network, probed, "refused")
-        proofs.append(link_evidence("refused", f"{len(probed)} attempts reset", pairs, wrong))
+        proofs.append(
+            link_evidence("refused", f"{len(sample(probed))} attempts reset", pairs, wrong)
+        )
     if rule.delay or rule.jitter or rule.rate:
         proofs.append(await _verify_delay(network, pairs))
     return combine_evidence(proofs or [injected])
@@ -117,13 +120,13 @@ async def _verify(
 
 async def _mismatches(network: RedirectNetwork, pairs: Pairs, expected: str) -> list[Pair]:
     """Return the pairs on which a connection attempt does not have the expected result."""
-    ordered = sorted(pairs)
+    ordered = sample(pairs)
     answers = await asyncio.gather(*map(network.prober.answer, ordered))
     return [pair for pair, answer in zip(ordered, answers, strict=True) if answer != expected]
 
 
 async def _verify_delay(network: RedirectNetwork, pairs: Pairs) -> Evidence:
-    rules = {p: network.rules.of(p) for p in sorted(pairs) if not _is_cut(network, p)}
+    rules = {p: network.rules.of(p) for p in sample(pairs) if not _is_cut(network, p)}
     times = await asyncio.gather(*(_timed(network, *row) for row in rules.items()))
     wrong = []
     for (pair, rule), seconds in zip(rules.items(), times, strict=True):
@@ -155,7 +158,7 @@ def _is_cut(network: RedirectNetwork, pair: Pair) -> bool:
 async def _verify_healed(
     network: RedirectNetwork, pairs: Pairs, affected: Counter[str], changes: Changes
 ) -> Evidence:
-    healthy_pairs = sorted(
+    healthy_pairs = sample(
         pair
         for pair, (_, now) in changes.items()
         if now == LinkRule() and not _is_cut(network, pair)
