@@ -7,7 +7,7 @@ import contextlib
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from itertools import combinations
+from itertools import permutations
 from random import Random
 from typing import Any
 
@@ -27,6 +27,7 @@ from planc_runtime.interfaces.fault_evidence import (
     sum_effects,
 )
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
+from planc_runtime.interfaces.link_set import LinkSet
 from planc_runtime.plan.actions import Fault
 from planc_vocabulary.faults import ON_PORT
 from planc_vocabulary.port_selection import port_number
@@ -37,67 +38,64 @@ _ANY_CLIENT = "a client"
 Impair = Callable[[Pairs, LinkRule], Awaitable[FaultHandle]]
 
 
-def one_way(sources: Iterable[str], targets: Iterable[str]) -> set[tuple[str, str]]:
+def one_way(sources: Iterable[str], targets: Iterable[str]) -> LinkSet:
     """Return the links from some hosts to others, excluding those from a host to itself."""
-    reached = list(targets)
-    return {(a, b) for a in sources for b in reached if a != b}
+    return LinkSet([(sources, targets)])
 
 
-def both_ways(a: Iterable[str], b: Iterable[str]) -> set[tuple[str, str]]:
-    left, right = list(a), list(b)
-    return one_way(left, right) | one_way(right, left)
+def both_ways(a: Iterable[str], b: Iterable[str]) -> LinkSet:
+    return LinkSet(permutations([frozenset(a), frozenset(b)]))
 
 
 def hosts_of(nodes: Iterable[FaultTarget]) -> list[str]:
     return [node.machine for node in nodes]
 
 
-def pairs_for(fault: Fault, targets: Targets, topology: FaultTopology, rng: Random) -> Pairs:
+def pairs_for(fault: Fault, targets: Targets, topology: FaultTopology, rng: Random) -> LinkSet:
     """Return the links that a fault affects.
 
     `links of T` includes the links to every other node and every client, like a faulty cable. A
     partition separates only the sides that it names.
     """
     if fault.kind == "bridge":
-        return frozenset(both_ways(*_halves(targets.sides[0], topology, rng)))
+        return both_ways(*_halves(targets.sides[0], topology, rng))
     hosts, mocks = topology.client_hosts(), topology.mock_hosts()
     clients = [host for host in hosts if host not in mocks]
     return _links(fault, targets, [*hosts_of(topology.nodes()), *hosts], clients)
 
 
-def pairs_to(fault: Fault, targets: Targets, hosts: Collection[str]) -> Pairs:
+def pairs_to(fault: Fault, targets: Targets, hosts: Collection[str]) -> LinkSet:
     """Return the links of a fault that end at the given client hosts."""
     if fault.kind == "bridge":
-        return frozenset()
-    links = _links(fault, targets, hosts, hosts)
-    return frozenset(pair for pair in links if pair[0] in hosts or pair[1] in hosts)
+        return LinkSet()
+    return _links(fault, targets, hosts, hosts).touching(hosts)
 
 
 def _links(
     fault: Fault, targets: Targets, outside: Collection[str], clients: Collection[str]
-) -> Pairs:
+) -> LinkSet:
     sides = [hosts_of(side) or clients for side in targets.sides]
     match fault.kind:
         case "partition":
-            return frozenset(p for a, b in combinations(sides, 2) for p in both_ways(a, b))
+            return LinkSet(permutations(map(frozenset, sides), 2))
         case "partition_one_way":
-            return frozenset(one_way(sides[0], sides[1]))
+            return one_way(sides[0], sides[1])
         case "isolate":
-            return frozenset(both_ways(sides[0], outside))
+            return both_ways(sides[0], outside)
         case "cut":
-            return frozenset(both_ways(sides[0], outside))
+            return both_ways(sides[0], outside)
         case "refuse":
-            return frozenset(one_way(sides[1] if len(sides) > 1 else outside, sides[0]))
+            return one_way(sides[1] if len(sides) > 1 else outside, sides[0])
         case "cut_silently" | "cut_mid_reply":
-            return frozenset(one_way(sides[0], outside))
+            return one_way(sides[0], outside)
     assert fault.links is not None, fault.kind
     match fault.links.kind:
         case "to":
-            return frozenset(one_way(sides[0], sides[1]))
+            return one_way(sides[0], sides[1])
         case "between":
-            return frozenset(both_ways(sides[0], sides[1]))
+            return both_ways(sides[0], sides[1])
         case _:
-            return frozenset(both_ways(sides[0], outside))
+            return both_ways(sides[0], outside)
 
 
 def _halves(
@@ -234,11 +232,9 @@ def _ports_of(node: Any) -> Mapping[str, int]:
     return {"http": node.port} if node.is_mock else dict(node.placement.ports)
 
 
-def _with_port(fault: Fault, pairs: Pairs, ports: Collection[str]) -> Pairs:
+def _with_port(fault: Fault, pairs: LinkSet, ports: Collection[str]) -> LinkSet:
     """Keep the links that can carry traffic of a port. Only its owner can refuse connections."""
-    return frozenset(
-        (a, b) for a, b in pairs if b in ports or (a in ports and fault.kind != "refuse")
-    )
+    return pairs.to(ports) if fault.kind == "refuse" else pairs.touching(ports)
 
 
 async def flap(impair_links: Impair, pairs: Pairs, period: float) -> FaultHandle:

@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Collection
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, combine_evidence
 from planc_runtime.interfaces.fault_rules import Pairs
+from planc_runtime.interfaces.link_set import LinkSet
 from planc_runtime.interfaces.timed_fault_handle import TimedFaultHandle
 
 LinksTo = Callable[[Collection[str]], Pairs]
@@ -23,7 +24,7 @@ ApplyRule = Callable[[Pairs], Awaitable[FaultHandle]]
 class Cut:
     """The links on which a fault lets nothing through."""
 
-    links: Pairs = frozenset()
+    links: LinkSet = field(default_factory=LinkSet)
     hidden: frozenset[str] = frozenset()
     """The hosts that it also separates from the clients."""
     port: str | None = None

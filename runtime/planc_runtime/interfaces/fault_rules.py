@@ -8,14 +8,14 @@ from __future__ import annotations
 
 import itertools
 import math
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from planc_vocabulary.disk_outcomes import DiskOutcome
 
-Pairs = frozenset[tuple[str, str]]
+Pairs = Set[tuple[str, str]]
 """Ordered pairs of node names (from, to). A two-way fault lists both directions."""
 Ports = Mapping[str, int]
 """The number of one port on each host that has it."""

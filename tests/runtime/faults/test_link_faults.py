@@ -5,18 +5,21 @@ from __future__ import annotations
 import asyncio
 import json
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from planc_runtime.backend_support.fault_handles import CallbackHandle
+from planc_runtime.backends.sim.fault_handles import impair_links
 from planc_runtime.backends.sim.network import Network
 from planc_runtime.backends.sim.network_link import RTO_MAX, next_attempt
 from planc_runtime.faults.link_faults import both_ways, one_way
 from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, installed
 from planc_runtime.interfaces.fault_rules import LinkRule
+from planc_runtime.interfaces.link_set import LinkSet
 
 names = st.lists(st.sampled_from("abcdef"), unique=True)
 
@@ -43,7 +46,7 @@ def test_a_cluster_has_the_links_that_its_plan_gives_it(
     impair = Network.impair
 
     def spy(self: Network, links: Any, rule: LinkRule, ports: Any = None) -> Any:
-        laid.append(([(link.source, link.target) for link in links], rule))
+        laid.append((sorted(links), rule))
         return impair(self, links, rule, ports)
 
     monkeypatch.setattr(Network, "impair", spy)
@@ -149,3 +152,28 @@ def test_silence_is_not_called_a_refusal(project: Any) -> None:
     )
     summary = project.run(path)
     assert summary.verdict.value == "passed", summary.because
+
+
+@given(st.lists(st.tuples(names, names), max_size=3), names)
+def test_a_link_set_behaves_like_the_set_of_its_pairs(
+    groups: list[tuple[list[str], list[str]]], hosts: list[str]
+) -> None:
+    links = LinkSet(groups)
+    pairs = {(a, b) for sources, targets in groups for a in sources for b in targets if a != b}
+    assert (sorted(links), len(links)) == (sorted(pairs), len(pairs))
+    assert {(a, b) for a in "abcdef" for b in "abcdef" if (a, b) in links} == pairs
+    assert links.to(hosts) == {(a, b) for a, b in pairs if b in hosts}
+    assert links.touching(hosts) == {pair for pair in pairs if {*pair} & {*hosts}}
+
+
+def test_a_simulated_partition_builds_only_the_links_that_are_used() -> None:
+    loop = Mock(now=0.0, rearrange=lambda due: [])
+    network, hosts = Network(loop, "seed"), [f"n{number}" for number in range(10_000)]
+    used_before = network.link("n0", "n9999")
+    handle = impair_links(network, both_ways(hosts[:5_000], hosts[5_000:]), LinkRule(cut=True))
+    links = [used_before, network.link("n9999", "n1"), network.link("n0", "n1")]
+    assert [each.stops for each in links] == [True, True, False]
+    assert handle.evidence.data["links"] == 50_000_000
+    asyncio.run(handle.heal())
+    assert not any(each.stops for each in (*links, network.link("n2", "n9998")))
+    assert len(network.traffic()) == 4

@@ -10,9 +10,9 @@ from typing import Any
 
 from planc_runtime.backend_support.reply_cuts import GATHERING, cut_position
 from planc_runtime.backends.sim.network import Network
-from planc_runtime.backends.sim.network_link import Link, next_attempt
+from planc_runtime.backends.sim.network_link import next_attempt
 from planc_runtime.backends.sim.tcp_transport import StreamTransport
-from planc_runtime.interfaces.fault_rules import Ports
+from planc_runtime.interfaces.fault_rules import Pairs, Ports
 
 Heal = Callable[[], dict[str, int]]
 """Ends a fault, and returns its counters."""
@@ -32,7 +32,8 @@ class _Void:
             self.data.append(args[0])
 
 
-def cut_silently(network: Network, links: list[Link], ports: Ports | None) -> Heal:
+def cut_silently(network: Network, pairs: Pairs, ports: Ports | None) -> Heal:
+    links = network.used_links(pairs)
     ends = [
         end
         for end in network.connections(part for link in links for part in link.parts())
@@ -52,8 +53,8 @@ def cut_silently(network: Network, links: list[Link], ports: Ports | None) -> He
     return heal
 
 
-def cut_replies(network: Network, links: list[Link], ports: Ports | None) -> Heal:
-    loop, pairs = network.loop, {(link.source, link.target) for link in links}
+def cut_replies(network: Network, pairs: Pairs, ports: Ports | None) -> Heal:
+    loop = network.loop
     random = Random(f"{network.seed}/replies/{loop.now}")
     ends: list[StreamTransport] = []
     held: dict[StreamTransport, list[bytes]] = {}

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 
 from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.backends.sim.network import Network
 from planc_runtime.backends.sim.network_link import Link
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
-from planc_runtime.interfaces.fault_rules import LinkRule, Ports
+from planc_runtime.interfaces.fault_rules import LinkRule, Pairs, Ports
 from planc_vocabulary.phrases import join_words, plural
 
 
@@ -34,40 +34,38 @@ def skipped_fault(evidence: Evidence) -> SimFaultHandle:
 
 
 def impair_links(
-    network: Network, pairs: Iterable[tuple[str, str]], rule: LinkRule, ports: Ports | None = None
+    network: Network, pairs: Pairs, rule: LinkRule, ports: Ports | None = None
 ) -> SimFaultHandle:
     """Install a link rule. Healing it reports what happened to packets while it was active."""
-    ordered = sorted(pairs)
-    if not ordered:
+    if not pairs:
         return skipped_fault(skipped("there is no link between these nodes"))
-    links = [network.link(*pair) for pair in ordered]
-    where = _names(links)
+    where = _names(pairs)
     if ports is not None:
-        where = fault_effect_reports.on_port(where, ordered, ports)
+        where = fault_effect_reports.on_port(where, pairs, ports)
     if rule.forget or rule.cut_replies:
-        return _cut_connections(network, links, rule, ports, where)
-    before = _counts(links, ports)
-    reset = network.impair(links, rule, ports)
+        return _cut_connections(network, pairs, rule, ports, where)
+    before = _counts(network.used_links(pairs), ports)
+    reset = network.impair(pairs, rule, ports)
     proof = f"{_describe_rule(rule)} on {where} since {network.loop.now:.3f} s"
     if rule.reset:
         proof += f"; {reset} connection ends reset"
 
     def undo() -> Evidence:
-        network.remove_rule(links, rule, ports)
-        counts = dict(_counts(links, ports) - before)
+        network.remove_rule(pairs, rule, ports)
+        counts = dict(_counts(network.used_links(pairs), ports) - before)
         healed = installed(f"{where} healed at {network.loop.now:.3f} s; {_fate(counts)}", **counts)
         effect = fault_effect_reports.link_effect(rule, where, {**counts, "reset": reset})
         return replace(healed, effect=effect)
 
-    return SimFaultHandle(installed(proof, links=len(links), reset=reset), undo)
+    return SimFaultHandle(installed(proof, links=len(pairs), reset=reset), undo)
 
 
 def _cut_connections(
-    network: Network, links: list[Link], rule: LinkRule, ports: Ports | None, where: str
+    network: Network, pairs: Pairs, rule: LinkRule, ports: Ports | None, where: str
 ) -> SimFaultHandle:
     from planc_runtime.backends.sim.connection_faults import cut_replies, cut_silently
 
-    end = (cut_silently if rule.forget else cut_replies)(network, links, ports)
+    end = (cut_silently if rule.forget else cut_replies)(network, pairs, ports)
 
     def undo() -> Evidence:
         counts = end()
@@ -94,10 +92,10 @@ def _fate(counts: Mapping[str, int]) -> str:
     )
 
 
-def _names(links: list[Link]) -> str:
-    if len(links) > _MAX_SHOWN:
-        return f"{len(links)} links"
-    return ", ".join(f"{link.source}->{link.target}" for link in links)
+def _names(pairs: Pairs) -> str:
+    if len(pairs) > _MAX_SHOWN:
+        return f"{len(pairs)} links"
+    return ", ".join(f"{source}->{target}" for source, target in sorted(pairs))
 
 
 _MAX_SHOWN = 4

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.backends.sim.host import Host, is_loopback
 from planc_runtime.backends.sim.message_log import MessageLog
 from planc_runtime.backends.sim.network_link import Link, StalledSegments, next_attempt
-from planc_runtime.interfaces.fault_rules import LinkRule, Ports
+from planc_runtime.interfaces.fault_rules import LinkRule, Pairs, Ports
 from planc_runtime.interfaces.name_table import NameTable
 
 if TYPE_CHECKING:
@@ -31,6 +31,8 @@ class Network:
         self.seed_names: dict[str, str] = {}
         """What stands for a host in the seeds of its links, if its name must not matter."""
         self._links: dict[tuple[str, str], Link] = {}
+        """The links that have been used. A partition of many hosts has millions of others."""
+        self._rules: list[tuple[Pairs, LinkRule, Ports | None]] = []
         self.calls: set[tuple[str, str]] = set()
         """The pairs of hosts of which the first has sent a SYN or a datagram to the second."""
         self.messages = MessageLog()
@@ -53,7 +55,15 @@ class Network:
         except KeyError:
             ends = "/".join(self.seed_names.get(each, each) for each in (source, target))
             link = self._links[source, target] = Link(source, target, f"{self.seed}/link/{ends}")
+            for pairs, rule, ports in self._rules:
+                if (source, target) in pairs:
+                    link.add(rule, ports)
             return link
+
+    def used_links(self, pairs: Pairs) -> list[Link]:
+        """Return those of some links that have been used, in a fixed order."""
+        few, many = sorted((pairs, self._links.keys()), key=len)
+        return [self._links[pair] for pair in sorted(pair for pair in few if pair in many)]
 
     def packets(self) -> int:
         """Return the number of packets that have been sent over all links."""
@@ -102,11 +112,13 @@ class Network:
         self.loop.at(arrival, arrive, args, receiver.context, receiver.gate)
         return now, arrival
 
-    def impair(self, links: list[Link], rule: LinkRule, ports: Ports | None = None) -> int:
+    def impair(self, pairs: Pairs, rule: LinkRule, ports: Ports | None = None) -> int:
         """Install a link rule, and return the number of connection ends that it reset.
 
         Packets in flight on a link that it cuts do not arrive.
         """
+        self._rules.append((pairs, rule, ports))
+        links = self.used_links(pairs)
         for link in links:
             link.add(rule, ports)
         if ports is not None:
@@ -115,7 +127,7 @@ class Network:
         if rule.cut:
             self._withdraw(set(map(id, parts)))
         if rule.cut and ports is None:
-            self.messages.cut_off({(link.source, link.target) for link in links}, self.loop.now)
+            self.messages.cut_off(pairs, self.loop.now)
         connections = self.connections(parts) if rule.reset else []
         for transport in connections:
             transport.reset()
@@ -132,11 +144,12 @@ class Network:
             if end in old.stalled and end.link is not old:
                 end.link.stalled[end] = old.stalled.pop(end)
 
-    def remove_rule(
-        self, links: Iterable[Link], rule: LinkRule, ports: Ports | None = None
-    ) -> None:
+    def remove_rule(self, pairs: Pairs, rule: LinkRule, ports: Ports | None = None) -> None:
         """Remove a link rule. Stalled segments are retransmitted after TCP's back-off."""
-        for link in links:
+        # Comparing the sets of links by value would visit each link.
+        places = enumerate(self._rules)
+        del self._rules[next(i for i, e in places if e[0] is pairs and e[1:] == (rule, ports))]
+        for link in self.used_links(pairs):
             link.remove(rule, ports)
             for part in link.parts():
                 if not part.stops:

@@ -19,6 +19,7 @@ from planc_runtime.engine.state.division_records import Division, Side
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.faults.process_faults import UP
+from planc_runtime.interfaces.link_set import Hosts, targets_by_source
 from planc_runtime.plan.entities import Workload
 from planc_runtime.workloads.stress.side_probes import Assignment, Assignments
 
@@ -109,7 +110,7 @@ class DivisionWatcher:
 
     def _sides(self) -> list[Side]:
         everyone = {each.machine for each in self._topology.nodes()}
-        lost: dict[str, set[str]] = defaultdict(set)
+        separated: list[tuple[Hosts, Hosts]] = []
         silent: set[str] = set()
         for fault in self._faults.all:
             if fault.record.end is not None or not fault.is_disturbance:
@@ -119,15 +120,16 @@ class DivisionWatcher:
             for handle in fault.handles:
                 if isinstance(handle, ExtendableHandle):
                     silent |= handle.cut.from_clients(self._workload.client.port)
-                    for one, other in handle.cut.links:
-                        lost[one].add(other)
-                        lost[other].add(one)
+                    for one, other in handle.cut.links.groups:
+                        separated += (one, other & everyone), (other, one & everyone)
+        lost = targets_by_source(separated)
         groups: dict[frozenset[str] | None, list[ClusterNode]] = defaultdict(list)
         for node in self._endpoints:
             if node.machine in silent:
                 groups[None].append(node)
             elif node.state in UP:
-                groups[frozenset(lost[node.machine] & everyone)].append(node)
+                hosts = lost.get(node.machine, frozenset())
+                groups[hosts - {node.machine} if node.machine in hosts else hosts].append(node)
         return [
             Side(tuple(nodes), key is None, tuple(e for e in nodes if e.last_role == "leader"))
             for key, nodes in groups.items()

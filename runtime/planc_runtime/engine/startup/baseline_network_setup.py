@@ -51,6 +51,6 @@ async def apply_normal_links(
     if rule == LinkRule():
         return
     hosts = [node.machine for node in nodes]
-    handle = await world.impair(frozenset(both_ways(hosts, hosts)), rule)
+    handle = await world.impair(both_ways(hosts, hosts), rule)
     recorder.emit("links", cluster=cluster.name, proof=handle.evidence.proof)
     recorder.description.conditions.append(f"{cluster.name}: {handle.evidence.proof}")

@@ -17,6 +17,7 @@ import pytest
 
 from planc_runtime.clients.command_transport import run as run_program
 from planc_runtime.errors import CannotRun
+from planc_runtime.faults.link_faults import both_ways
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.optional.linux.detection import network_mode
@@ -321,3 +322,18 @@ def test_runs_side_by_side_do_not_see_each_other(play: Play, user: int | None) -
         play(main)
     finally:
         shutil.rmtree(folder, ignore_errors=True)
+
+
+def test_faults_on_more_links_than_one_message_lists(lab: None, play: Play) -> None:
+    async def main(scene: ClusterFixture) -> None:
+        world: Any = scene.world
+        hosts = [f"a-host-with-a-long-name-{number}" for number in range(80)]
+        for name in hosts:
+            await world.create_node(name, {})
+        for rule in (LinkRule(cut=True), LinkRule(refuse=True), LinkRule(delay=0.001)):
+            lease = await world.impair(both_ways(hosts, hosts), rule)
+            for evidence in (await lease.proven(), await lease.heal()):
+                assert evidence.hold is InjectionStatus.INSTALLED
+                assert evidence.proof.startswith("6320 links")
+
+    play(main)
