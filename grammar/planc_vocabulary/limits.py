@@ -115,6 +115,10 @@ VALUE_DEPTH = Limit("the depth of the value", 200, "`set`: lists and records ins
                     "to append to a list, write `set xs = xs + [x]`")
 DIGITS = Limit("the number of digits", 4_000, "`set`, `**`: a whole number",
                "calculate with such numbers in Python")
+PATTERN_TIME = Limit("the time of one search for a pattern", 10,
+                     "`matches`, `captures`, `ready log`, schemas; less if the `timeout` is nearer",
+                     "remove repetitions that can match the same text in many ways,"
+                     " as in `(a+)+` or `.*.*`", "duration")
 RUNS = Limit("the number of runs", 100_000, "`--repeat`, `repeat` in planc.yaml",
              "use fewer runs")
 CAP = Limit("the cap", 1_000_000_000, "`hunt --runs`, `mutate --most`, `gaps --most`",

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from abc import ABC, abstractmethod
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator, Mapping
@@ -10,6 +9,7 @@ from typing import Any
 
 from planc_runtime.clients.credentials import logins_to, of_product
 from planc_runtime.interfaces.exact_json import json_text, parse_json
+from planc_runtime.plan.patterns import python_pattern
 from planc_vocabulary.products import Product
 
 Query = Mapping[str, Any]
@@ -73,7 +73,7 @@ def _texts(record: Any, query: Query) -> Iterator[str]:
     if (value := field_of(record, query["field"])) is None:
         return
     if "pattern" in query:
-        yield from (each[1] for each in re.finditer(query["pattern"], text_of(value)))
+        yield from python_pattern(query["pattern"]).captures(text_of(value))
     else:
         yield text_of(value)
 

@@ -20,7 +20,7 @@ from planc_formats.json_schema.normal_form import (
     is_number,
     words,
 )
-from planc_formats.json_schema.regex_matcher import matcher
+from planc_formats.json_schema.pattern_translation import translated
 
 _RANGES = {
     **{f"int{bits}": (-(2 ** (bits - 1)), 2 ** (bits - 1) - 1) for bits in (8, 16, 32, 64)},
@@ -121,10 +121,10 @@ def check_keyword(word: str, value: Any) -> Any:
     if not is_valid(value):
         raise BadSchema(f"`{word}` in a schema must be {expected}, not {value!r}")
     if word == "pattern":
-        matcher(str(value))
+        translated(str(value))
     elif "pattern" in word:
         for pattern in value:
-            matcher(str(pattern))
+            translated(str(pattern))
     if word == "discriminator":
         return {"propertyName": value["propertyName"] if isinstance(value, Mapping) else value}
     if word in ("required", "type") and isinstance(value, list | tuple):

@@ -16,6 +16,7 @@ from typing import Any
 from planc_runtime.checkers.operation_formatting import seconds
 from planc_runtime.history.log_timestamps import LogSizes
 from planc_runtime.history.windows import Intervals
+from planc_runtime.plan.patterns import python_pattern
 
 WINDOW_MARGIN = 1.0
 """The number of seconds by which an excepted window is extended."""
@@ -114,10 +115,9 @@ def find_matches(
 ) -> Matches:
     """Search the lines inside `window` and outside `excepted`. Without a window, all count."""
     try:
-        matches = re.compile(pattern, re.IGNORECASE if ignoring_case else 0).search
-    except (re.error, OverflowError, RecursionError) as error:
-        reason = f"the pattern {pattern!r} is not a valid regular expression: {error}"
-        return Matches(len(logs), errors=(reason,))
+        find = python_pattern(pattern, ignore_case=ignoring_case).find
+    except ValueError as error:
+        return Matches(len(logs), errors=(str(error),))
     wider = [_extended(spans) for spans in excepted]
     found: list[Line] = []
     undated: list[Line] = []
@@ -129,8 +129,8 @@ def find_matches(
                 known = line.moment is not None or window is None
                 if not known or _counts(line, window, wider):
                     count += known
-                    if match := matches(line.text):
-                        (found if known else undated).append(line.around(match.start()))
+                    if (place := find(line.text)) is not None:
+                        (found if known else undated).append(line.around(place))
         except OSError as error:
             unread.append(f"the log of {log.node} could not be read: {error.strerror or error}")
     return Matches(len(logs), count, Lines.by_time(found), Lines.of(undated), tuple(unread))

@@ -9,6 +9,7 @@ import asyncio
 import traceback
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.catalog import traits_of
@@ -52,6 +53,7 @@ from planc_runtime.faults.uninterruptible import GRACE, POD_GRACE, PROTECTION, P
 from planc_runtime.history.session_links import write_links
 from planc_runtime.interfaces.external_nodes import HandsBack
 from planc_runtime.interfaces.targets import ManagesPods
+from planc_runtime.plan import patterns
 from planc_runtime.plan.scenario import bound
 from planc_runtime.plan.variables import begin_case
 from planc_runtime.results.known_secrets import SECRETS
@@ -94,6 +96,11 @@ class Lifecycle:
     """Keeps the cluster up after the verdict."""
 
     async def run(self, parameters: Mapping[str, Any]) -> None:
+        now = asyncio.get_running_loop().time
+        with patterns.limited(partial(self.time_limit.left_for_patterns, now)):
+            await self._run(parameters)
+
+    async def _run(self, parameters: Mapping[str, Any]) -> None:
         completed = False
         PROTECTION.set(Protection(self._protected_seconds, self._record_abandoned))
         try:
@@ -176,9 +183,11 @@ class Lifecycle:
             async with asyncio.timeout(seconds) as time_limit, self.aborts.guarding():
                 self.time_limit.timeout = time_limit
                 await self._run_body(parameters)
+                patterns.require_none_stopped()
                 if self.time_limit.is_overrun():
                     raise TimeoutError
         except TimeoutError as expired:
+            patterns.require_none_stopped()
             if not self.time_limit.is_overrun():
                 raise
             overdue = await self.user_code.describe_overdue_call()

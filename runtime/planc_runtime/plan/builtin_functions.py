@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from base64 import b64decode, b64encode
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
@@ -24,6 +23,7 @@ from planc_runtime.plan.expr import (
 )
 from planc_runtime.plan.node_targets import AsNodes, nodes_in, with_port
 from planc_runtime.plan.nodeset import Each, NodeSet, NodeView, Records, field_of, flat
+from planc_runtime.plan.patterns import python_pattern
 from planc_runtime.plan.scope import COOKIE_JAR, Missing, Scope, WrongType
 from planc_runtime.plan.value_formatting import as_text, show
 from planc_vocabulary.decimals import add, parse_decimal, plain_number, total
@@ -406,14 +406,10 @@ def captures(x: Any, pattern: Any) -> Expr:
 
 
 def _captures(value: Any, pattern: str) -> list[str]:
-    try:
-        compiled = re.compile(pattern)
-    except re.error as error:
-        raise ValueError(f"the pattern is invalid: {error}") from None
+    compiled = python_pattern(pattern)
     items = value if isinstance(value, list | tuple) else (value,)
     texts = (as_text(each) for each in items if each is not None)
-    found = (match[min(compiled.groups, 1)] for text in texts for match in compiled.finditer(text))
-    return [each for each in found if each is not None]
+    return [found for text in texts for found in compiled.captures(text)]
 
 
 def items_with(items: Any, text: Any) -> Expr:

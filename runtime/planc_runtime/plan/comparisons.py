@@ -7,7 +7,6 @@ string and a number, because its negation would then hold for every system.
 from __future__ import annotations
 
 import operator
-import re
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass
 from functools import partial
@@ -16,6 +15,7 @@ from typing import Any
 
 from planc_runtime.interfaces.http_headers import Headers, with_lower_names
 from planc_runtime.plan.nodeset import Each, NodeSet
+from planc_runtime.plan.patterns import python_pattern
 from planc_runtime.plan.value_formatting import as_text, show
 from planc_vocabulary.decimals import plain_number
 
@@ -270,7 +270,7 @@ def _field_matches(wanted: Any, value: Any) -> bool:
 
 
 def _matches(value: Any, pattern: Any) -> bool:
-    return value is not None and re.search(pattern, as_text(value)) is not None
+    return value is not None and python_pattern(pattern).find(as_text(value)) is not None
 
 
 def _has_affix(test: Callable[[str, str], bool], whole: Any, affix: Any) -> bool:

@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING, Any
 from planc_formats.json_schema import BadSchema, Shape, normalize_schema
 from planc_formats.json_schema.normal_form import DEFINED
 from planc_formats.json_schema.openapi_directions import Direction, for_direction
-from planc_formats.json_schema.regex_matcher import matcher
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.exact_json import json_text
+from planc_runtime.plan.patterns import schema_pattern
 
 if TYPE_CHECKING:
     from planc_runtime.plan.schema_validator import Validator
@@ -90,7 +90,8 @@ def json_value(value: Any) -> Any:
 def of_property(shape: Shape, name: str) -> list[Shape]:
     """Return every subschema that applies to a property."""
     patterns = shape.get("patternProperties", {}).items()
-    found = [inner for pattern, inner in patterns if matcher(pattern)(json_value(str(name)))]
+    text = json_value(str(name))
+    found = [inner for each, inner in patterns if schema_pattern(each).find(text) is not None]
     if name in shape.get("properties", ()):
         found.append(shape["properties"][name])
     return found or [shape.get("additionalProperties", {})]

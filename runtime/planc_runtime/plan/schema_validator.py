@@ -16,8 +16,8 @@ from planc_formats.json_schema.normal_form import (
     is_number,
     map_subschemas,
 )
-from planc_formats.json_schema.regex_matcher import matcher
 from planc_runtime.errors import CannotRun
+from planc_runtime.plan.patterns import PatternStopped, schema_pattern
 from planc_runtime.plan.schema import divides, json_value
 from planc_runtime.plan.string_format_checks import NOT_STANDARD, has_format
 
@@ -34,8 +34,9 @@ class Validator:
     """Validator for one normalized schema."""
 
     def __init__(self, shape: Shape, *, lenient: bool) -> None:
+        self._stopped: PatternStopped | None = None
         names = TEXT_FORMATS if lenient else NOT_STANDARD
-        keywords = {_PATTERN: _keyword(_pattern), "multipleOf": _keyword(_multiple)}
+        keywords = {_PATTERN: _keyword(self._pattern), "multipleOf": _keyword(_multiple)}
         try:
             self._validator = jsonschema_rs.Draft202012Validator(
                 json_value(_for_library(shape)),
@@ -52,6 +53,8 @@ class Validator:
             return self._validator.is_valid(json_value(value))
         except ValueError:
             return False
+        finally:
+            self._raise_if_stopped()
 
     def mismatches(self, value: Any) -> Iterator[str]:
         try:
@@ -59,8 +62,26 @@ class Validator:
         except (ValueError, RecursionError) as error:
             yield f"it cannot be validated: {error}"
             return
+        finally:
+            self._raise_if_stopped()
         for each in errors:
             yield from _error_messages(each)
+
+    def _pattern(self, pattern: str, value: Any) -> str | None:
+        if not isinstance(value, str) or self._stopped is not None:
+            return None
+        try:
+            is_found = schema_pattern(pattern).find(value) is not None
+        except PatternStopped as error:
+            # The library would take the error for a mismatch, which `not` turns into a match.
+            self._stopped = error
+            return None
+        return None if is_found else f"which does not match {pattern!r}"
+
+    def _raise_if_stopped(self) -> None:
+        error, self._stopped = self._stopped, None
+        if error is not None:
+            raise error
 
 
 def _for_library(shape: Shape) -> Any:
@@ -92,11 +113,6 @@ def _keyword(problem: Callable[[Any, Any], str | None]) -> Any:
                 raise ValueError(f"is {value!r}, {reason}")
 
     return Keyword
-
-
-def _pattern(pattern: str, value: Any) -> str | None:
-    violated = isinstance(value, str) and matcher(pattern)(value) is None
-    return f"which does not match {pattern!r}" if violated else None
 
 
 def _multiple(step: float, value: Any) -> str | None:

@@ -134,7 +134,7 @@ def test_a_larger_option_is_rejected(
 
 def test_every_limit_is_tested() -> None:
     of_set = {limits.VALUE_DEPTH, limits.DIGITS}  # test_limits_and_masks.py runs into them.
-    elsewhere = {limits.STRETCH, limits.LOCAL_NODES, *of_set}
+    elsewhere = {limits.STRETCH, limits.LOCAL_NODES, limits.PATTERN_TIME, *of_set}
     assert {limit for limit, _ in (*TOO_LARGE, *OPTIONS)} | elsewhere == set(limits.LIMITS)
 
 

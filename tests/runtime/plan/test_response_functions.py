@@ -66,7 +66,7 @@ def test_captures(value, pattern, found):
 
 
 def test_an_invalid_computed_pattern_has_no_value():
-    with pytest.raises(Missing, match="pattern is invalid"):
+    with pytest.raises(Missing, match="not a valid regular expression"):
         planc.captures("a", "(").value(Scope())
 
 

@@ -36,6 +36,7 @@ from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port
 from planc_runtime.plan.entities import Ready
 from planc_runtime.plan.excerpts import long_excerpt
 from planc_runtime.plan.expr import Var, describe, subexpressions, value_of
+from planc_runtime.plan.patterns import python_pattern
 from planc_runtime.plan.requests import (
     AnyPortOpen,
     Command,
@@ -556,5 +557,5 @@ def _probe_log(node: ClusterNode, pattern: str) -> None:
         text = re.sub(r"\r\n?", "\n", text)
     except OSError:
         text = ""
-    if re.search(pattern, text, re.MULTILINE) is None:
+    if python_pattern(pattern, multiline=True).find(text) is None:
         raise NotReady(f"no line of its log matches {pattern!r}")

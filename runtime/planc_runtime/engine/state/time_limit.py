@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import asynccontextmanager, contextmanager
 from dataclasses import dataclass
+from math import inf
 
 from planc_runtime.errors import OutOfTime
 
@@ -13,6 +14,8 @@ TIMEOUT = 600.0
 """The seconds on the controller's clock that a scenario may take beyond its declared durations."""
 SHORTEST_CALL_LIMIT = 10.0
 """Seconds that one call of user code may always take, so that a busy host fails no short test."""
+_PATTERN_GRACE = 0.5
+"""Seconds that a search may take just before the deadline, so that it is not blamed for that."""
 
 
 @dataclass(slots=True)
@@ -52,6 +55,15 @@ class TimeLimit:
         if (deadline := self.timeout.when()) is None:
             return self.seconds if self._left is None else self._left
         return max(0.0, deadline - asyncio.get_running_loop().time())
+
+    def left_for_patterns(self, now: Callable[[], float], spent: float) -> float:
+        """Return the real seconds that searches may still take. Any thread may call this.
+
+        Virtual time stands still during a search, so their total counts too.
+        """
+        deadline = None if (timeout := self.timeout) is None else timeout.when()
+        until_deadline = inf if deadline is None else max(deadline - now(), _PATTERN_GRACE)
+        return min(self.seconds + self.declared - spent, until_deadline)
 
     def allow(self, seconds: float) -> None:
         """Postpone a default timeout by the duration or the deadline of a statement that begins."""
