@@ -31,6 +31,10 @@ class Limit:
     unit: str = ""
     least: float | None = None
 
+    @property
+    def most_written(self) -> str:
+        return self.written(self.most)
+
     def violation(self, value: float) -> str | None:
         """Return a message if the value violates the limit, or None if it does not."""
         if self.least is not None and value < self.least:
@@ -68,7 +72,10 @@ RANKED_KEYS = Limit("the number of ranked keys", 100_000_000, "`keys ... zipf`, 
 OPERATIONS = Limit("the number of operations", 1_000_000_000,
                    "`operations`; rate times duration of a `run`",
                    "lower `operations`, the rate or the duration: every operation is recorded")
-VALUE_SIZE = Limit("the size of a value", 2**30, "`values size`", "use smaller values", "size")
+VALUE_SIZE = Limit("the size of a value", 2**25, "`values size`", "use smaller values", "size")
+REPLY_SIZE = Limit("the size of a reply", 2**26,
+                   "a response, also decompressed; a message; a query's rows; a request to a mock",
+                   "ask for less data at once, as with pages", "size")
 BYTES_IN_FLIGHT = Limit("the size of all values in flight", 2**36, "`clients` times `values size`",
                         "use fewer clients or smaller values", "size")
 BYTES_WRITTEN = Limit("the size of all values of the run", 2**46,

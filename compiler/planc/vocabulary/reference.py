@@ -39,6 +39,10 @@ error[PLC0360]: the number of repetitions is 50,000,000; the limit is 10,000,000
 A value that is known only at run time is checked then, and the verdict is *error* if it is too
 large. A file has at most {MAX_BYTES // 2**20} MiB.
 
+planc stops reading a reply at its limit, and the outcome of that request is *unknown*. A pattern
+that is stopped ends its scenario with *error*. All searches of a scenario together may take as
+long as its `timeout`.
+
 | amount | limit | applies to |
 | --- | --- | --- |
 """

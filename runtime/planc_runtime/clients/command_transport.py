@@ -145,14 +145,21 @@ async def run(
     except ValueError as error:
         raise Unsendable(f"{argv[0]}: {error}") from error
     try:
-        output, errors = await process.communicate()
+        output, errors = await asyncio.gather(_start_of(process.stdout), _start_of(process.stderr))
+        await process.wait()
     except asyncio.CancelledError:
         with contextlib.suppress(ProcessLookupError):
             os.killpg(process.pid, signal.SIGKILL)
-        await process.wait()
+        # The wait lasts until the pipes are empty.
+        await asyncio.gather(_start_of(process.stdout), _start_of(process.stderr), process.wait())
         raise
-    return {
-        "exit": process.returncode,
-        "output": output[:MAX_OUTPUT].decode("utf-8", "replace"),
-        "errors": errors[:MAX_OUTPUT].decode("utf-8", "replace"),
-    }
+    return {"exit": process.returncode, "output": output, "errors": errors}
+
+
+async def _start_of(stream: asyncio.StreamReader | None) -> str:
+    """Read an output to its end, and keep only its start."""
+    assert stream is not None
+    kept = bytearray()
+    while chunk := await stream.read(MAX_OUTPUT):
+        kept += chunk[: MAX_OUTPUT - len(kept)]
+    return kept.decode("utf-8", "replace")

@@ -8,6 +8,7 @@ from typing import Any
 from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_vocabulary.limits import REPLY_SIZE
 
 
 class NotSent(Exception):
@@ -39,6 +40,19 @@ class HungUp(NoResponse):
     """A fault made the client give up."""
 
     word = "the client hung up"
+
+
+MAX_REPLY = int(REPLY_SIZE.most)
+
+
+class ReplyTooLarge(NoResponse):
+    """The client stopped reading a reply at its limit."""
+
+    word = f"the reply is larger than {REPLY_SIZE.most_written}, which is planc's limit"
+    error_class = ReplyClass.UNDECODABLE
+
+    def __init__(self, reason: str = word) -> None:
+        super().__init__(reason)
 
 
 class Unsendable(NotSent):

@@ -9,6 +9,7 @@ from email.message import Message
 from functools import lru_cache
 from typing import Any
 
+from planc_runtime.clients.errors import MAX_REPLY
 from planc_runtime.clients.http_parser import CutResponse, HttpResponse
 from planc_runtime.clients.issued_tokens import tokens_in, tokens_in_headers
 from planc_runtime.interfaces.exact_json import DECODER, parse_json
@@ -18,7 +19,7 @@ from planc_runtime.plan.scope import BodyTruncated
 from planc_runtime.plan.undecodable_body import CUT_BY_FAULT, Undecodable
 from planc_runtime.results.known_secrets import SECRETS
 
-MAX_DECODED = 64 << 20
+MAX_DECODED = MAX_REPLY
 """The largest size in bytes to which a compressed body may expand."""
 MAX_CODINGS = 4
 TRUNCATED = "the connection ended without a TLS close_notify, so the body may be incomplete"

@@ -12,11 +12,12 @@ from typing import cast
 
 from planc_runtime.backend_support.seat import require_host
 from planc_runtime.checkers.log_backtraces import last_message
+from planc_runtime.clients.errors import MAX_REPLY
 from planc_runtime.clients.program_messages import Message, decode, is_answer
 from planc_runtime.interfaces.backend import PROGRAM_PREFIX
 from planc_runtime.plan.excerpts import redacted
 
-MAX_LINE = 64 << 20
+MAX_LINE = MAX_REPLY
 _MAX_LOG = 16 << 20
 _KEPT_CHUNKS = 64
 _MAX_QUOTED = 200

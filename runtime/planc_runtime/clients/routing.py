@@ -15,7 +15,7 @@ from functools import partial
 from typing import Any
 
 from planc_runtime.clients import http_redirects
-from planc_runtime.clients.errors import HungUp, NoResponse, NotSent
+from planc_runtime.clients.errors import HungUp, NoResponse, NotSent, ReplyTooLarge
 from planc_runtime.clients.exchange_text import operation_text
 from planc_runtime.clients.fast_path_sender import Sender
 from planc_runtime.clients.outcome import reply_for_error
@@ -244,8 +244,8 @@ class RoutedConnection:
             of_refusal = reply_for_error(self._spec, "connection refused", sent=False)
             reply, can_retry = _explained(of_refusal, error), True
             self._permanent = error.lasting
-        except HungUp as error:
-            # The node did nothing wrong, so the client stays, and no `fail on` applies.
+        except (HungUp, ReplyTooLarge) as error:
+            # The client itself gave up, so it stays, and no `fail on` applies.
             reply, can_retry = _explained(Reply(Outcome.UNKNOWN), error), False
         except NoResponse as error:
             of_loss = reply_for_error(self._spec, "connection lost", sent=True)

@@ -13,7 +13,7 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from planc_runtime.clients.credentials import of_driver, passwords_of
-from planc_runtime.clients.errors import NoResponse, NotSent
+from planc_runtime.clients.errors import NoResponse, NotSent, ReplyTooLarge
 from planc_runtime.clients.exchange_text import request_text
 from planc_runtime.clients.issued_tokens import note_tokens_in
 from planc_runtime.clients.outcome import build_reply, class_of_unreadable
@@ -27,7 +27,7 @@ from planc_runtime.clients.spec import (
     Statement,
     TransactionSteps,
 )
-from planc_runtime.clients.sql_driver import ISOLATION, Driver, Rows, SqlError
+from planc_runtime.clients.sql_driver import ISOLATION, TOO_LARGE, Driver, Rows, SqlError
 from planc_runtime.clients.sql_rollback_analysis import Atomicity, analyze_query
 from planc_runtime.clients.status_classes import class_of_sql_error
 from planc_runtime.clients.transport import Transport
@@ -283,6 +283,8 @@ class SqlTransport:
             outcome = Outcome.FAIL
         if result.lost:
             self._open.clear()
+            if result.code == TOO_LARGE:
+                raise ReplyTooLarge
             if outcome is Outcome.UNKNOWN and "connection lost" not in self._spec.fail_on:
                 raise NoResponse(result.message)
         fields = {"status": result.code, "text": result.message}

@@ -15,6 +15,7 @@ from decimal import Decimal
 from typing import Any, NamedTuple
 
 from planc_runtime.clients.driver_addresses import pinned
+from planc_runtime.clients.errors import MAX_REPLY, ReplyTooLarge
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.clients.sql_rollback_analysis import (
     Atomicity,
@@ -53,6 +54,9 @@ _SQLITE_INVALID_QUERY = "SQLITE_ERROR"
 _LEGACY_AUTOCOMMIT = -1
 """`autocommit` of `sqlite3` since Python 3.12. Set to True, it makes `rollback()` do nothing."""
 _MAX_MESSAGE = 200
+_SIZE_OF_NUMBER = 16
+TOO_LARGE = "too large"
+"""The code of the error for rows that exceed the limit of a reply."""
 ISOLATION = "isolation"
 """The prefix of error messages about the isolation level."""
 
@@ -79,6 +83,17 @@ class SqlError(NamedTuple):
     """True if a retry would fail in the same way, as with a wrong password or an invalid query."""
     names: frozenset[str] = frozenset()
     """All the names by which `fail on` and `unknown on` can refer to the error."""
+
+
+def _rows_of(cursor: Any) -> list[Any]:
+    """Fetch the rows of a query. Raises ReplyTooLarge."""
+    rows, size = [], 0
+    while (row := cursor.fetchone()) is not None:
+        rows.append(row)
+        size += sum(len(e) if isinstance(e, str | bytes) else _SIZE_OF_NUMBER for e in row)
+        if size > MAX_REPLY:
+            raise ReplyTooLarge
+    return rows
 
 
 class Driver:
@@ -140,12 +155,15 @@ class Driver:
             cursor.execute(text, *bound)
             executed = True
             columns = tuple(column[0] for column in cursor.description or ())
-            rows = cursor.fetchall() if columns else ()
+            rows = _rows_of(cursor) if columns else ()
             changed = cursor.rowcount
             cursor.close()
             if changed < 0 and self._total_changes() != before:
                 # `sqlite3` does not count the rows of a statement that begins with WITH.
                 changed = self._fetch("select changes()")[0][0]
+        except ReplyTooLarge as error:
+            self.close()
+            return SqlError(TOO_LARGE, str(error), lost=True, certain=False)
         except Exception as error:
             with contextlib.suppress(Exception):
                 if cursor is not None:

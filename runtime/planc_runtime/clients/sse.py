@@ -13,7 +13,7 @@ from typing import Any
 import h11
 import httpx
 
-from planc_runtime.clients.errors import NoResponse, NotSent, Rejected
+from planc_runtime.clients.errors import MAX_REPLY, NoResponse, NotSent, Rejected, ReplyTooLarge
 from planc_runtime.clients.http_encoder import RequestEncoder, merge_headers
 from planc_runtime.clients.http_parser import join_headers
 from planc_runtime.clients.http_redirects import (
@@ -26,7 +26,6 @@ from planc_runtime.clients.outcome import outcome_of_status
 from planc_runtime.clients.spec import ClientSpec, Endpoint, HttpRequest, OperationSpec, Scope
 from planc_runtime.clients.sse_parser import EventParser
 from planc_runtime.clients.stream_connection import (
-    MAX_MESSAGE,
     Inbox,
     StreamConnection,
     message_fields,
@@ -141,6 +140,10 @@ class SseTransport:
         """Each stream closes its own connection."""
 
 
+_DECODED_AT_ONCE = 4096
+"""httpx decompresses a piece without a limit, and gzip expands it up to a thousandfold."""
+
+
 class _NoEventStream(NoResponse):
     error_class = ReplyClass.ERROR
 
@@ -195,17 +198,21 @@ class _EventStream(httpx.AsyncByteStream):
         self._decoder = asyncio.create_task(self._decode(response, wants_empty))
 
     async def __aiter__(self) -> AsyncIterator[bytes]:
-        while self._undecoded <= MAX_MESSAGE:
+        while True:
             piece = await self._connection.inbox.get()
             assert isinstance(piece, bytes)
-            self._undecoded += len(piece)
-            yield piece
-        raise NoResponse(f"an event is larger than {MAX_MESSAGE >> 20} MiB")
+            for start in range(0, len(piece), _DECODED_AT_ONCE):
+                yield piece[start : start + _DECODED_AT_ONCE]
 
     async def _decode(self, response: httpx.Response, wants_empty: bool) -> None:
         parser = EventParser()
         try:
+            if "," in response.headers["content-encoding"]:
+                raise NoResponse("the stream has several content codings")
             async for text in response.aiter_text():
+                self._undecoded += len(text)
+                if self._undecoded > MAX_REPLY:
+                    raise ReplyTooLarge
                 for data, event, position in parser.feed(text):
                     self._undecoded = 0
                     # Before its first id, a connection keeps the position of the previous one.

@@ -15,8 +15,6 @@ from planc_runtime.clients.spec import ClientSpec, Endpoint, HttpRequest, Operat
 from planc_runtime.clients.tcp_connection import open_connection
 from planc_runtime.interfaces.exact_json import parse_json
 
-MAX_MESSAGE = 64 << 20
-"""The largest message in bytes. A larger one ends its connection."""
 T = TypeVar("T")
 
 

@@ -8,7 +8,7 @@ from functools import partial
 from typing import Any, Protocol
 
 from planc_runtime.clients.epoll_transport import StreamProtocol, connect
-from planc_runtime.clients.errors import NoResponse, NotSent
+from planc_runtime.clients.errors import MAX_REPLY, NoResponse, NotSent, ReplyTooLarge
 from planc_runtime.clients.http_parser import CutResponse, HttpResponse, ResponseParser
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.clients.tls.config import TlsConfig
@@ -51,6 +51,8 @@ class TcpConnection(asyncio.Protocol):
         """True once the connection has survived a response. Some servers close it unannounced."""
         self.reader = reader
         self._feed = reader.feed
+        self._unparsed = 0
+        """The bytes of a response that is still incomplete."""
         self._loop = asyncio.get_running_loop()
         self._transport: asyncio.Transport | None = None
         self.write: Callable[[bytes], None] = lambda _: None
@@ -159,8 +161,12 @@ class TcpConnection(asyncio.Protocol):
         except ValueError as error:
             self._end(NoResponse(str(error)))
             return
-        if response is not None:
-            self.on_result = None
+        if response is None:
+            self._unparsed += len(data)
+            if self._unparsed > MAX_REPLY:
+                self._end(ReplyTooLarge())
+        else:
+            self.on_result, self._unparsed = None, 0
             if self.reader.keep_alive:
                 self.idle = True
             else:

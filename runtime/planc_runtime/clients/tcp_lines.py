@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from planc_runtime.clients.errors import NoResponse, NotSent, Unsendable
+from planc_runtime.clients.errors import MAX_REPLY, NoResponse, NotSent, ReplyTooLarge, Unsendable
 from planc_runtime.clients.issued_tokens import note_tokens_in
 from planc_runtime.clients.outcome import build_reply
 from planc_runtime.clients.spec import ClientSpec, Endpoint, Line, OperationSpec, Scope
@@ -59,7 +59,7 @@ class LineTransport:
         if endpoint.node not in self._streams:
             try:
                 self._streams[endpoint.node] = await open_streams(
-                    endpoint.address, endpoint.port, endpoint.tls
+                    endpoint.address, endpoint.port, endpoint.tls, limit=MAX_REPLY
                 )
             except OSError as error:
                 raise NotSent(str(error)) from error
@@ -81,6 +81,8 @@ def _has_unread_data(reader: asyncio.StreamReader) -> bool:
 async def _read_reply(reader: asyncio.StreamReader, request: Line, scope: Scope) -> str:
     reply = await _read_line(reader)
     while not _is_complete(reply, request, scope):
+        if len(reply) > MAX_REPLY:
+            raise ReplyTooLarge
         # Reading a buffered line does not yield, so a flood of lines would delay the timeout.
         await asyncio.sleep(0)
         reply += "\n" + await _read_line(reader)
@@ -88,7 +90,10 @@ async def _read_reply(reader: asyncio.StreamReader, request: Line, scope: Scope)
 
 
 async def _read_line(reader: asyncio.StreamReader) -> str:
-    line = await reader.readline()
+    try:
+        line = await reader.readline()
+    except ValueError:
+        raise ReplyTooLarge from None
     if not line.endswith(b"\n"):
         raise NoResponse("the connection was closed before the end of the reply")
     return line.decode("utf-8", "surrogateescape").rstrip("\r\n")

@@ -15,12 +15,18 @@ from wsproto import ConnectionType, WSConnection, events
 from wsproto.utilities import ProtocolError
 
 from planc_runtime.clients.dialogue import Dialogue, DialogueSpec, Unanswered
-from planc_runtime.clients.errors import NoResponse, NotSent, Rejected, Unsendable
+from planc_runtime.clients.errors import (
+    MAX_REPLY,
+    NoResponse,
+    NotSent,
+    Rejected,
+    ReplyTooLarge,
+    Unsendable,
+)
 from planc_runtime.clients.http_encoder import checked_headers, merge_headers, request_target
 from planc_runtime.clients.http_parser import join_headers
 from planc_runtime.clients.spec import ClientSpec, Endpoint, HttpRequest, OperationSpec, Scope
 from planc_runtime.clients.stream_connection import (
-    MAX_MESSAGE,
     StreamConnection,
     message_fields,
     opening_request,
@@ -259,8 +265,8 @@ class _WebSocket(StreamConnection[dict[str, Any]]):
 
     def _add_fragment(self, data: str | bytes | bytearray, *, last: bool) -> None:
         self._size += len(data)
-        if self._size > MAX_MESSAGE:
-            self.end(NoResponse(f"a message is larger than {MAX_MESSAGE >> 20} MiB"))
+        if self._size > MAX_REPLY:
+            self.end(ReplyTooLarge())
             return
         self._fragments.append(data)
         if not last:

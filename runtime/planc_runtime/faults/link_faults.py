@@ -26,8 +26,7 @@ from planc_runtime.interfaces.fault_evidence import (
     installed,
     sum_effects,
 )
-from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
-from planc_runtime.interfaces.link_set import LinkSet
+from planc_runtime.interfaces.fault_rules import LinkRule, LinkSet, Pairs
 from planc_runtime.plan.actions import Fault
 from planc_vocabulary.faults import ON_PORT
 from planc_vocabulary.port_selection import port_number

@@ -11,8 +11,7 @@ from dataclasses import dataclass, field, replace
 
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, combine_evidence
-from planc_runtime.interfaces.fault_rules import Pairs
-from planc_runtime.interfaces.link_set import LinkSet
+from planc_runtime.interfaces.fault_rules import LinkSet, Pairs
 from planc_runtime.interfaces.timed_fault_handle import TimedFaultHandle
 
 LinksTo = Callable[[Collection[str]], Pairs]

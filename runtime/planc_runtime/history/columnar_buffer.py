@@ -12,8 +12,9 @@ from collections.abc import Callable, Iterator
 from struct import Struct
 from typing import Any, NamedTuple
 
-from planc_runtime.history.operation import Operation, Outcome
-from planc_runtime.history.padding_compression import LARGE, InternTable
+from planc_runtime.history.operation import Operation, Outcome, SpilledOperation
+from planc_runtime.history.padding_compression import InternTable, is_padded
+from planc_runtime.history.spilled_values import SPILL_SIZE, Spilled, spilled
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.cluster_tag import NO_CLUSTER, ClusterTag
 from planc_vocabulary.operation_semantics import Meaning
@@ -43,6 +44,7 @@ class Completion(NamedTuple):
 Late = Callable[[int, float, Completion, Any], None]
 
 _OPEN = Completion()
+_SMALL = frozenset({type(None), bool, int, float})
 _BEGUN = Struct("qddq")
 """The numbers of an invocation: its process, intended time, actual time and event ordinal."""
 _OVER = Struct("qdq")
@@ -91,8 +93,8 @@ class Columns:
 
     def end(self, index: int, completed: float, ending: Completion, value: Any) -> None:
         """Record the completion of an operation."""
-        if type(value) is str and len(value) >= LARGE:
-            value = self._copies.shared(value)
+        if type(value) not in _SMALL and (type(value) is not str or len(value) >= SPILL_SIZE):
+            value = self.compact(value)
         if (row := index - self.first) < 0:
             self._late(index, completed, ending, value)
             return
@@ -100,6 +102,10 @@ class Columns:
         self.events = event + 1
         self._over += _pack_over(row, completed, event)
         self._results += (ending, value)
+
+    def compact(self, value: Any) -> Any:
+        """Return a result in the form that takes the least memory."""
+        return self._copies.shared(value) if is_padded(value) else spilled(value)
 
     def go_on(
         self,
@@ -111,7 +117,7 @@ class Columns:
         process: int,
         args: tuple[Any, ...],
     ) -> int:
-        """Complete one operation and invoke the next at the same time."""
+        """Complete one operation and invoke the next. A large value must be `compact`."""
         if (over := index - self.first) < 0:
             self._late(index, now, ending, value)
             return self.begin(invocation, process, args, now, now)
@@ -145,7 +151,7 @@ class Columns:
                 _, completed, ended = _OVER.unpack_from(over, position * _OVER.size)
                 end, value = results[2 * position], results[2 * position + 1]
             cluster, displays_cluster = invocation.cluster_tag
-            yield Operation(
+            yield (SpilledOperation if type(value) is Spilled else Operation)(
                 index,
                 process,
                 invocation.f,

@@ -95,7 +95,8 @@ class History:
         operation.error_class, operation.code = ending.error_class, ending.code
         if ending.extra:
             operation.extra = operation.extra | ending.extra
-        operation.completed, operation.value = completed, value
+        operation.completed = completed
+        operation.keep(value)
         self.end(operation)
 
     def _next_event(self) -> int:

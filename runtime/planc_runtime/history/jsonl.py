@@ -12,6 +12,7 @@ from typing import Any
 
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.padding_compression import LARGE, restored, shortened
+from planc_runtime.history.spilled_values import SPILL_SIZE
 from planc_runtime.interfaces.exact_json import json_text, parse_json
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.text_conversion import bytes_text, scalar_text
@@ -67,7 +68,15 @@ def decode(line: str) -> Operation:
     row = parse_json(line)
     if not isinstance(row, dict):
         raise ValueError("expected an object")
-    return of_row(row)
+    return of_line(line, row)
+
+
+def of_line(line: str, row: Mapping[str, Any]) -> Operation:
+    """Return the operation of a parsed line. A large value does not stay in memory."""
+    operation = of_row(row)
+    if len(line) >= SPILL_SIZE and "padding" not in row:
+        operation.keep(operation.value)
+    return operation
 
 
 def of_row(row: Mapping[str, Any]) -> Operation:

@@ -16,7 +16,7 @@ from typing import Any, TextIO
 from planc_host.text_files import SAVE_AS_UTF8, text_reader
 from planc_runtime.history.history import History
 from planc_runtime.history.importers import Import, events_in, history_of, is_importable
-from planc_runtime.history.jsonl import of_row
+from planc_runtime.history.jsonl import of_line
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.exact_json import parse_json
 from planc_vocabulary.format_versions import HISTORY, PADDED, require_known
@@ -94,7 +94,7 @@ def _read(line: str, number: int) -> tuple[str, Operation]:
     if reason := _row_error(row):
         raise ValueError(f"line {number} is not an operation: {reason}")
     try:
-        return str(row.get("scenario", "")), of_row(row)
+        return str(row.get("scenario", "")), of_line(line, row)
     except ValueError as error:
         raise ValueError(f"line {number} is not an operation: {error}") from error
 

@@ -15,7 +15,7 @@ from planc_runtime.history.collection_type_inference import (
 )
 from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import with_absences
-from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation import Operation, stored_value
 from planc_runtime.history.operation_kinds import checked_operations
 from planc_vocabulary.operation_verbs import canonical_verb
 
@@ -47,7 +47,7 @@ def normalize_operation(operation: Operation) -> Operation:
 
 
 def _with_verb(own: Operation, verb: str, args: tuple[object, ...]) -> Operation:
-    return Operation(
+    return type(own)(
         index=own.index,
         process=own.process,
         f=verb,
@@ -56,7 +56,7 @@ def _with_verb(own: Operation, verb: str, args: tuple[object, ...]) -> Operation
         invoked=own.invoked,
         completed=own.completed,
         outcome=own.outcome,
-        value=own.value,
+        value=stored_value(own),
         error=own.error,
         workload=own.workload,
         node=own.node,

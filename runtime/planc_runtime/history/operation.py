@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_runtime.history.spilled_values import Spilled, loaded, spilled
 from planc_runtime.interfaces.operation_outcome import Outcome as Outcome
 from planc_runtime.interfaces.reply_class import SERVED, SUCCEEDED, ReplyClass, derive_class
 from planc_vocabulary.cluster_tag import ClusterTag
@@ -115,3 +117,24 @@ class Operation:
         first, because it decides which 404 responses were served.
         """
         return self.outcome is Outcome.OK or self.reply_class in SERVED
+
+    def keep(self, value: Any) -> None:
+        """Set the result. A large one leaves the memory, and `value` reads it when it is used."""
+        self.value = value = spilled(value)
+        if type(value) is Spilled:
+            self.__class__ = SpilledOperation
+
+
+_VALUE_SLOT = vars(Operation)["value"]
+stored_value: Callable[[Operation], Any] = _VALUE_SLOT.__get__
+"""Returns what an operation holds as its value, from which `type(operation)` can build another."""
+
+
+class SpilledOperation(Operation):
+    """An operation whose value may be a `Spilled`. The others need not pay for a property."""
+
+    __slots__ = ()
+    value = property(lambda self: loaded(stored_value(self)), _VALUE_SLOT.__set__)
+
+    def __eq__(self, other: object) -> bool:
+        return Operation(*(getattr(self, name) for name in Operation.__slots__)) == other

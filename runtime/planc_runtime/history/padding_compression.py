@@ -33,6 +33,11 @@ def shortened(values: Sequence[Any]) -> dict[str, Any]:
     return {"args": args, "value": value, "padding": counts}
 
 
+def is_padded(value: Any) -> bool:
+    """Return whether a value ends like the large values of a load."""
+    return type(value) is str and value.endswith(FILL * _PREFIX)
+
+
 def _padding(value: Any) -> int:
     if not isinstance(value, str) or not LARGE <= len(value) <= LARGEST:
         return 0

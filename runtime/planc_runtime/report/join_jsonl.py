@@ -1,4 +1,4 @@
-"""Concatenation of the scenarios' JSON Lines files into one file per plan."""
+"""Concatenation of the scenarios' event logs into one file per plan."""
 
 from __future__ import annotations
 
@@ -8,11 +8,12 @@ from pathlib import Path
 from planc_host.atomic_files import replacing
 from planc_runtime.report.model import PlanReport
 
-NAMES = ("events.jsonl", "history.jsonl")
+NAMES = ("events.jsonl",)
+"""A history can have gigabytes, so it is written only once, for its scenario."""
 
 
 def join_lines(plan: PlanReport) -> list[Path]:
-    """Write the plan's event log and history, adding the scenario's name to each line."""
+    """Write the plan's event log, adding the scenario's name to each line."""
     return [path for name in NAMES if (path := _join(plan, name)) is not None]
 
 
@@ -24,7 +25,7 @@ def _join(plan: PlanReport, name: str) -> Path | None:
     target = plan.folder / name
     with replacing(target) as out:
         for scenario, path in parts:
-            # Lines are spliced without parsing, because a history may have millions of them.
+            # Lines are spliced without parsing, because a soak has many of them.
             head = '{"scenario":' + json.dumps(scenario) + ","
             with path.open(encoding="utf-8", errors="replace") as lines:
                 out.writelines(

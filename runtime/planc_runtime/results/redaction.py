@@ -15,7 +15,7 @@ import os
 import re
 import shutil
 import zlib
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -40,13 +40,19 @@ def _stars(secret: bytes) -> bytes:
     return b"*" * len(secret)
 
 
+def _lines_of(path: Path) -> Iterator[bytes]:
+    with path.open("rb") as file:
+        yield from (line.rstrip(b"\r\n") for line in file)
+
+
 def _numbered_stars(folder: Path) -> _Mask:
     """Return a mask that numbers the secrets as it meets them, which tells nothing about them."""
     numbers: dict[bytes, int] = {}
     files = filter(Path.is_file, (folder / name for name in _NUMBERED))
-    content = b"\n".join(each.read_bytes() for each in files)
+    lines = (line for each in files for line in _lines_of(each))
+    taken = (number for line in lines for number in re.findall(rb"\*(\d{1,9})\*", line))
     # A runner pod masks a history again, with secrets of its own.
-    first = 1 + max(map(int, re.findall(rb"\*(\d{1,9})\*", content)), default=0)
+    first = 1 + max(map(int, taken), default=0)
 
     def mask(secret: bytes) -> bytes:
         return (b"*%d*" % numbers.setdefault(secret, first + len(numbers))).ljust(len(secret), b"*")
@@ -121,8 +127,10 @@ class Redactor:
         with editing_copy(path) as copy:
             if path.suffix in (".json", ".jsonl"):
                 with contextlib.suppress(ValueError, RecursionError):
-                    copy.write_bytes(self._json_file(path))
+                    with copy.open("wb") as file:
+                        file.writelines(self._json_lines(path))
                     return True
+                shutil.copyfile(path, copy)
             with copy.open("r+b") as writable, mmap.mmap(writable.fileno(), 0) as data:
                 for start, end in self._search.ranges(data):
                     data[start:end] = b"*" * (end - start)
@@ -147,17 +155,13 @@ class Redactor:
         finally:
             plain.unlink(missing_ok=True)
 
-    def _json_file(self, path: Path) -> bytes:
+    def _json_lines(self, path: Path) -> Iterator[bytes]:
         """Redact only strings, because digits or a word of a value can also be JSON syntax."""
-        content = path.read_bytes()
-        records = content.splitlines() if path.suffix == ".jsonl" else [content]
+        records = _lines_of(path) if path.suffix == ".jsonl" else [path.read_bytes()]
         if path.name in _NUMBERED and path.parent not in self._numbering:
             self._numbering[path.parent] = _numbered_stars(path.parent)
         mask = self._numbering[path.parent] if path.name in _NUMBERED else _stars
-        lines = [
-            json_text(self.data(parse_json(each), mask)).encode()
-            if self._search.is_in(each)
-            else each
-            for each in records
-        ]
-        return b"\n".join(lines) + b"\n"
+        for each in records:
+            has_secret = self._search.is_in(each)
+            yield json_text(self.data(parse_json(each), mask)).encode() if has_secret else each
+            yield b"\n"

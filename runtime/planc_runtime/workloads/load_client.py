@@ -18,6 +18,7 @@ from math import inf
 from typing import Any, Protocol
 
 from planc_runtime.history.columnar_buffer import Columns, Completion
+from planc_runtime.history.spilled_values import SPILL_SIZE
 from planc_runtime.interfaces.client import (
     Connection,
     FastSender,
@@ -33,13 +34,14 @@ from planc_runtime.workloads.operation_generator import (
     OperationGenerator,
     invocation_of,
 )
-from planc_runtime.workloads.request_journal import FlowJournal
 from planc_runtime.workloads.spec import LoadSpec, Ramp
 
 ATTENTION = 0.05
 """Seconds after which a client leaves the fast path once, to change its node."""
 _IDENTITY = frozenset({"client", "sequence", "token"})
 """The roles of arguments by which a service recognizes a client."""
+_IF_LARGE = slice(SPILL_SIZE, SPILL_SIZE + 1)
+"""A part that only a large response has. Taking it needs no function call, unlike `len`."""
 
 Choose = Callable[[int], GeneratedOperation]
 """Returns the next operation of a process."""
@@ -202,6 +204,8 @@ class Client:
                 if (sends := connection.sender(name, self)) is not None:
                     self._senders[name] = sends
         if isinstance(connection, RunsFlows):
+            from planc_runtime.workloads.request_journal import FlowJournal
+
             requests = {
                 each.name: invocation_of(each, run.spec)
                 for shape in run.spec.operations.values()
@@ -316,6 +320,8 @@ class Client:
                 self._complete_ok(value, ending)
                 return True
             try:
+                if data[_IF_LARGE]:
+                    value = run.columns.compact(value)
                 kind, process = choose(), self._process
                 args = kind.arguments(process)
                 self._index = go_on(self._index, now, ending, value, kind.invocation, process, args)

@@ -46,8 +46,8 @@ TOO_LARGE: list[tuple[Limit, str]] = [
     (limits.OPERATIONS, load("operations 10000000000")),
     (limits.OPERATIONS, load("rate 1000000/s", "run w for 1h")),
     (limits.VALUE_SIZE, load("values size 1KiB..100GiB")),
-    (limits.BYTES_IN_FLIGHT, load("clients 1000\nvalues size 1GiB")),
-    (limits.BYTES_WRITTEN, load("operations 100000000\nvalues size 100MiB", "run w")),
+    (limits.BYTES_IN_FLIGHT, load("clients 10000\nvalues size 32MiB")),
+    (limits.BYTES_WRITTEN, load("operations 10000000\nvalues size 10MiB", "run w")),
     (limits.TRANSACTION_STEPS, load("steps 1..100000000")),
     (limits.NODES, steps("  cluster c { nodes n * n of raft_kv }\nwait 1s",
                          loops="for n in [999]")),
@@ -134,7 +134,13 @@ def test_a_larger_option_is_rejected(
 
 def test_every_limit_is_tested() -> None:
     of_set = {limits.VALUE_DEPTH, limits.DIGITS}  # test_limits_and_masks.py runs into them.
-    elsewhere = {limits.STRETCH, limits.LOCAL_NODES, limits.PATTERN_TIME, *of_set}
+    elsewhere = {
+        limits.STRETCH,
+        limits.LOCAL_NODES,
+        limits.PATTERN_TIME,
+        limits.REPLY_SIZE,
+        *of_set,
+    }
     assert {limit for limit, _ in (*TOO_LARGE, *OPTIONS)} | elsewhere == set(limits.LIMITS)
 
 

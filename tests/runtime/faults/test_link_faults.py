@@ -18,8 +18,7 @@ from planc_runtime.backends.sim.network_link import RTO_MAX, next_attempt
 from planc_runtime.faults.link_faults import both_ways, one_way
 from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, installed
-from planc_runtime.interfaces.fault_rules import LinkRule
-from planc_runtime.interfaces.link_set import LinkSet
+from planc_runtime.interfaces.fault_rules import LinkRule, LinkSet
 
 names = st.lists(st.sampled_from("abcdef"), unique=True)
 

@@ -35,7 +35,6 @@ def test_every_documented_file_is_written(leave: Leave, reports: Path) -> None:
     }
     assert {path.name for path in (reports / "consensus/first").iterdir()} == {
         "events.jsonl",
-        "history.jsonl",
         "index.html",
         "junit.xml",
         "scenarios",
@@ -72,10 +71,9 @@ def test_joined_lines_say_which_scenario_they_belong_to(leave: Leave, reports: P
     leave(test="test_a")
     leave(test='test_b["quoted"]')
     assemble(reports)
-    lines = (reports / "consensus/first/history.jsonl").read_text().splitlines()
+    lines = (reports / "consensus/first/events.jsonl").read_text().splitlines()
     rows = [json.loads(line) for line in lines]
     assert [row["scenario"] for row in rows] == ["test_a", 'test_b["quoted"]']
-    assert rows[0]["f"] == "read"
 
 
 def test_scenarios_are_in_the_order_of_the_plan(leave: Leave, reports: Path) -> None:

@@ -128,7 +128,7 @@ def complete_operation(
 def _set_reply(operation: Recorded, reply: Reply, world: World) -> None:
     operation.completed = world.now()
     operation.outcome = reply.outcome
-    operation.value = reply.value
+    operation.keep(reply.value)
     operation.error, operation.error_class = reply.error, reply.error_class
     operation.node = reply.node
     if reply.cluster_tag.name is not None:

@@ -12,7 +12,6 @@ from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.startup.baseline_network_setup import apply_normal_links
 from planc_runtime.engine.startup.cluster_initializer import ClusterStarter
 from planc_runtime.engine.startup.earlier_data_reader import EarlierDataReader
 from planc_runtime.engine.startup.group_names import GroupNames
@@ -64,7 +63,9 @@ class ClusterLauncher:
         # An error in a user module is reported before any node has started.
         await self.user_code.import_all(node.service for node in nodes)
         await self.launch_builder.prepare_images((node, node.launch) for node in nodes)
-        for cluster in clusters:
+        for cluster in (e for e in clusters if e.links is not None or e.retransmit is not None):
+            from planc_runtime.engine.startup.baseline_network_setup import apply_normal_links
+
             await apply_normal_links(
                 cluster, placed[cluster.name], world, self.context, self.recorder
             )

@@ -15,6 +15,7 @@ from planc_runtime.clients.http_body import fields_of
 from planc_runtime.clients.http_parser import HttpResponse
 from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.plan.undecodable_body import Undecodable
+from planc_vocabulary.limits import REPLY_SIZE
 
 _MAX_HEAD_BYTES = 64 * 1024
 _WITHOUT_BODY = (204, 304)
@@ -32,6 +33,10 @@ class Response(NamedTuple):
 
 class InvalidResponse(Exception):
     """The plan declares a status or a header that HTTP does not allow."""
+
+
+class RequestTooLarge(Exception):
+    """The body of a request exceeds the limit of a reply."""
 
 
 class MockConnection:
@@ -60,6 +65,8 @@ class MockConnection:
         body = bytearray()
         while isinstance(event := await self._next_event(), h11.Data):
             body += event.data
+            if len(body) > REPLY_SIZE.most:
+                raise RequestTooLarge(f"a request is larger than {REPLY_SIZE.most_written}")
         self._method = head.method.decode()
         self.received = head, bytes(body)
         path, _, query = target_of(head).partition("?")

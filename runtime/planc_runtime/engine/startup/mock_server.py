@@ -28,7 +28,12 @@ from planc_runtime.engine.nodes.template_rendering import (
 )
 from planc_runtime.engine.nodes.topology import Topology, mock_host
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.startup.mock_connection import InvalidResponse, MockConnection, Response
+from planc_runtime.engine.startup.mock_connection import (
+    InvalidResponse,
+    MockConnection,
+    RequestTooLarge,
+    Response,
+)
 from planc_runtime.engine.startup.mock_forwarding import Forwarder, NotForwarded
 from planc_runtime.engine.startup.mock_listener import MockListener
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -36,6 +41,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import CannotRun
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.target_resolver import drawn
+from planc_runtime.history.spilled_values import SPILL_SIZE, SpilledRecord, spilled
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
@@ -212,6 +218,8 @@ class MockServer:
             with contextlib.suppress(OSError, EOFError, ValueError):
                 while await self._exchange(connection, writer):
                     pass
+        except RequestTooLarge as error:
+            self._remark(f"closed a connection: {error}")
         except h11.RemoteProtocolError as error:
             self._recorder.note(f"the mock {self.name} got an invalid request: {error}")
         with contextlib.suppress(OSError, RuntimeError):
@@ -221,6 +229,9 @@ class MockServer:
         request = await connection.read_request()
         await self._process.wait_while_paused()
         request |= {"at": self._context.now(), **_UNANSWERED}
+        if len(request["text"]) >= SPILL_SIZE:
+            body = {name: spilled(request[name]) for name in ("text", "json")}
+            request = SpilledRecord(request | body)
         self.requests.append(request)
         if connection.body_problem:
             self._remark(f"has not decoded a request: {connection.body_problem}")

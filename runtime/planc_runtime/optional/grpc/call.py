@@ -9,12 +9,12 @@ from collections import deque
 from collections.abc import Iterable, Mapping
 from urllib.parse import unquote
 
-from planc_runtime.clients.errors import NoResponse
+from planc_runtime.clients.errors import MAX_REPLY, NoResponse
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.grpc_statuses import STATUSES
 
 Headers = Mapping[str, str]
-MAX_BUFFERED = 64 << 20
+MAX_BUFFERED = MAX_REPLY
 """The maximum size of a message in bytes, and of all messages that one operation returns."""
 _PREFIX = struct.Struct("!BI")
 _STATUS_BY_NUMBER = {str(number): name for number, name in enumerate(STATUSES)}
