@@ -34,6 +34,7 @@ class PatternStopped(CannotRun):
             f" on a text of {length:,} characters",
             help=PATTERN_TIME.fix,
         )
+        self.pattern = pattern
 
 
 @dataclass(slots=True)
@@ -85,6 +86,9 @@ class Pattern:
 
     def _run(self, text: str, search: Callable[[float], Any]) -> Any:
         budget = _budget
+        if budget.stopped is not None and budget.stopped.pattern == self.written:
+            # A load, or the account of the error, would take as long again.
+            raise budget.stopped.with_traceback(None)
         seconds = max(_LEAST_SECONDS, min(PATTERN_TIME.most, budget.remaining(budget.spent)))
         began = thread_time()
         try:

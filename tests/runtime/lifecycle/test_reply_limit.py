@@ -57,7 +57,10 @@ def test_a_request_with_an_endless_reply_has_an_unknown_effect(project: Project,
 
 @pytest.mark.parametrize(
     "check",
-    ['expect not (log(n1) matches "(a|a?a|aa)+$")', 'expect no log line matches "^(a|a?a|aa)+$"'],
+    [
+        'expect not (log(n1) matches "(a|a?a|aa)+$")',
+        'expect no log line of n1 matches "^(a|a?a|aa)+$"',
+    ],
 )
 def test_a_pattern_that_backtracks_ends_its_scenario(project: Project, check: str) -> None:
     summary = project.run(SERVICE, f"timeout 200ms; {check}")

@@ -72,7 +72,8 @@ def show_run(
         print(f"note: `--lf` has neither repeated nor counted {stale} of the earlier results")
     if transcript.verbose and result.progress.time.runs:
         print(sanitize(f"time:   {describe_time(result.progress.time, result.wall)}"))
-    print(f"report: {display_path(reports / 'index.html')}")
+    if (page := reports / "index.html").exists():
+        print(f"report: {display_path(page)}")
     keys = dict.fromkeys([*(plan.key for plan in compiled.plans), *(e.plan for e in outcomes)])
     files = [path for key in keys if (path := reports / key / "junit.xml").exists()]
     if len(files) > MAX_LISTED_FILES:
