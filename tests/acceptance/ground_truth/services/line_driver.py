@@ -62,6 +62,9 @@ class Cursor:
             raise DatabaseError(SQLSTATES.get(status, "58030"))
         self.rows = [(json.dumps(reply["value"]),)]
 
+    def fetchone(self):
+        return self.rows.pop(0) if self.rows else None
+
     def fetchall(self):
         return self.rows
 
