@@ -10,10 +10,11 @@ import asyncio
 import contextlib
 import math
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
@@ -212,7 +213,16 @@ class Observer:
         if changed:
             node.record_changes(self.world.now())
             self.recorder.emit("status", node=node.display_name, role=node.role, fields=status)
+            self.recorder.remark(*_substitutes(node, status))
             self.observations.polled.notify_all()
         self.observations.record_role(node)
         if changed:
             self.observations.changed(by_poll=True)
+
+
+def _substitutes(node: ClusterNode, status: Any) -> Iterator[str]:
+    """A bundled server has a status field for each parameter that a host may not support."""
+    if node.launch and node.service.folder == BUNDLED_FOLDER and isinstance(status, dict):
+        for name, wanted in node.launch.info.params.items():
+            if (used := status.get(name, wanted)) != wanted:
+                yield f"{node.service.name} used the {name} {used}, as the host lacks {wanted}"
