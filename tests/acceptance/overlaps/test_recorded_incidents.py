@@ -138,6 +138,22 @@ def test_a_race_is_found_in_a_slow_job_that_shares_its_row_with_a_timer(on_postg
     assert findings(summary) == ['lost-update by web_client.create_entry in "inbox"']
 
 
+@pytest.mark.nightly
+@pytest.mark.parametrize(("mode", "harms"), [("", []), ("miscounts", ["lost-update"])])
+def test_a_further_stack_that_has_missed_a_slow_job_begins_again(
+    on_postgres, tmp_path, monkeypatch, mode, harms
+):
+    monkeypatch.setenv("PLANC_STACKS", "2")
+    project = with_slow_queue(on_postgres, tmp_path, mode)
+    edit(project / "ledger.py", "else 1.0", "else 2.0")
+
+    summary = run(project)
+
+    assert [each.split()[0] for each in findings(summary)] == harms
+    assert summary.verdict == ("failed" if harms else "passed")
+    assert summary.expectations[-1].data["stacks"] == 2
+
+
 def test_a_write_that_must_precede_a_slow_job_is_tested(on_postgres, tmp_path):
     project = with_slow_queue(on_postgres, tmp_path, "")
     edit(project / "plans/service_requests.plan", "cookies", 'cookies\nrecall_it() POST "/recalls"')

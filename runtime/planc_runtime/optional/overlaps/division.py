@@ -16,7 +16,7 @@ from contextlib import nullcontext
 from typing import NamedTuple, Protocol
 
 from planc_runtime.engine.stopwatch import spending
-from planc_runtime.optional.overlaps.incidents import FailedWait
+from planc_runtime.optional.overlaps.incidents import Precedent
 from planc_runtime.optional.overlaps.trials import Alarm, Priority, Round
 from planc_runtime.results.progress_messages import Phase
 
@@ -46,7 +46,7 @@ class BatchResult(NamedTuple):
     alarms: Sequence[Alarm]
     further: Sequence[Priority]
     """The group's trials that remain in the round `FURTHER`."""
-    failed_waits: frozenset[FailedWait] = frozenset()
+    precedents: frozenset[Precedent] = frozenset()
     """Those that were new to it."""
 
 
@@ -58,8 +58,8 @@ class StackLost(Exception):
 
 
 class Stack(Protocol):
-    async def run(self, batch: Batch, failed_waits: frozenset[FailedWait]) -> BatchResult:
-        """`failed_waits` are those of earlier batches. Raises StackLost."""
+    async def run(self, batch: Batch, precedents: frozenset[Precedent]) -> BatchResult:
+        """`precedents` are those of earlier batches. Raises StackLost."""
 
     async def finish(self, groups: Sequence[int]) -> None:
         """Account for the trials that remain in some groups. Raises StackLost."""
@@ -187,9 +187,9 @@ class Division:
 
     async def _run_on(self, stack: Stack, batch: Batch) -> None:
         earlier = (result for each, result in self.results.items() if each < batch)
-        failed_waits = frozenset(wait for result in earlier for wait in result.failed_waits)
+        precedents = frozenset(each for result in earlier for each in result.precedents)
         try:
-            self._done[batch] = stack, await stack.run(batch, failed_waits)
+            self._done[batch] = stack, await stack.run(batch, precedents)
         except StackLost:
             self._queue.append(batch)
             self._stacks.remove(stack)

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from planc_runtime.optional.overlaps.changes import parts_of
 from planc_runtime.optional.overlaps.division import Batch, BatchResult, Results
-from planc_runtime.optional.overlaps.incidents import FailedWait
+from planc_runtime.optional.overlaps.incidents import Precedent
 from planc_runtime.optional.overlaps.search import Search
 from planc_runtime.optional.overlaps.trial_list import NOT_NEEDED, ListedTrial, listed
 from planc_runtime.optional.overlaps.trials import Alarm, Rank, Round, Subject
@@ -66,12 +66,12 @@ class OwnStack:
             [listed(subject, trial, NOT_NEEDED) for subject, trial in needless],
         )
 
-    async def run(self, batch: Batch, failed_waits: frozenset[FailedWait]) -> BatchResult:
+    async def run(self, batch: Batch, precedents: frozenset[Precedent]) -> BatchResult:
         search = self.search
         # A lost stack's batch comes late, and the alarms of later ones must not displace its own.
         earlier = (alarms for each, alarms in self._alarms.items() if each < batch)
         search.alarms = [alarm for alarms in earlier for alarm in alarms]
-        search.incidents.failed_waits = set(failed_waits)
+        search.incidents.precedents = set(precedents)
         known, write = len(search.alarms), batch.group - len(search.subjects)
         if write >= 0 and batch.group not in self._at_limit:
             self._at_limit[batch.group] = await search.at_limit(search.writes[write])
@@ -84,8 +84,8 @@ class OwnStack:
             if trial.rank.round is Round.FURTHER
         ]
         self._alarms[batch] = search.alarms[known:]
-        new_waits = frozenset(search.incidents.failed_waits - failed_waits)
-        return BatchResult(self._alarms[batch], further, new_waits)
+        new_precedents = frozenset(search.incidents.precedents - precedents)
+        return BatchResult(self._alarms[batch], further, new_precedents)
 
     async def finish(self, groups: Sequence[int]) -> None:
         subjects = [subject for group in groups for subject in self._group(group)]

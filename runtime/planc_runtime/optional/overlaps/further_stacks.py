@@ -28,7 +28,7 @@ from planc_runtime.optional.overlaps.fixed_set import (
     PlannedTrials,
     merged_alarms,
 )
-from planc_runtime.optional.overlaps.incidents import FailedWait
+from planc_runtime.optional.overlaps.incidents import Precedent
 from planc_runtime.optional.overlaps.invariants import Violation
 from planc_runtime.optional.overlaps.job_finder import NeedsCloserLook
 from planc_runtime.optional.overlaps.search import Search
@@ -67,7 +67,7 @@ class _Plan(NamedTuple):
 
 class _Run(NamedTuple):
     batch: Batch
-    failed_waits: frozenset[FailedWait]
+    precedents: frozenset[Precedent]
 
 
 class _Finish(NamedTuple):
@@ -97,9 +97,9 @@ class _FurtherStack:
         planned: PlannedTrials = await self.link.ask(_Plan())
         return planned
 
-    async def run(self, batch: Batch, failed_waits: frozenset[FailedWait]) -> BatchResult:
+    async def run(self, batch: Batch, precedents: frozenset[Precedent]) -> BatchResult:
         try:
-            result: BatchResult = await self.link.ask(_Run(batch, failed_waits))
+            result: BatchResult = await self.link.ask(_Run(batch, precedents))
         except StackLost:
             await self.settle(self.number, None)
             raise

@@ -10,6 +10,7 @@ import asyncio
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from typing import Self
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.errors import StepFailed
@@ -19,7 +20,13 @@ from planc_runtime.optional.overlaps.answers import is_broken, is_throttled
 from planc_runtime.optional.overlaps.broken_reads import distinct
 from planc_runtime.optional.overlaps.changes import Aspect, Place, tables_at
 from planc_runtime.optional.overlaps.incident_timing import OUTAGE, IncidentTiming
-from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR, Incidents, LostJob, NoRecovery
+from planc_runtime.optional.overlaps.incidents import (
+    LONGEST_REPAIR,
+    Incidents,
+    LostJob,
+    NoRecovery,
+    WholeRecovery,
+)
 from planc_runtime.optional.overlaps.interruption_trials import Interruptions
 from planc_runtime.optional.overlaps.job_claims import busy_moment
 from planc_runtime.optional.overlaps.lost_jobs import undone
@@ -56,9 +63,7 @@ _LAST_ATTEMPT = 0.75
 
 
 class IncidentTrials(Interruptions):
-    def __init__(
-        self, runner: Runner, incidents: Incidents, tally: Tally, whole: Run, *, is_witness: bool
-    ) -> None:
+    def __init__(self, runner: Runner, incidents: Incidents, tally: Tally, whole: Run) -> None:
         super().__init__(runner, incidents.services, tally, whole)
         self._incidents = incidents
         self._stale_reads = StaleReads(runner, incidents, self._write)
@@ -66,12 +71,17 @@ class IncidentTrials(Interruptions):
         self._sound_reads: list[Entry] = []
         self._running: list[ClusterNode] = []
         """The services that were up before the incident. One may exit because of it."""
+        self.pending = []
+
+    def plan(self, *, is_witness: bool) -> Self:
+        """Choose its trials. That asks the nodes for their ports, which is slow."""
         self.pending = [
             trial
-            for turn, fault in enumerate(incidents.faults)
+            for turn, fault in enumerate(self._incidents.faults)
             for trial in self._trials(fault, turn, is_witness=is_witness)
-            if trial.is_thorough or not incidents.is_slow(fault)
+            if trial.is_thorough or not self._incidents.is_slow(fault)
         ]
+        return self
 
     def _trials(self, fault: Fault, turn: int, *, is_witness: bool) -> Iterator[Trial]:
         """Those that restart the service come last, because they may end its sessions."""
@@ -164,7 +174,7 @@ class IncidentTrials(Interruptions):
         they are checked after the first such trial, and in each confirmation.
         """
         runner, undisturbed = self._runner, self._incidents.undisturbed
-        if not runner.is_patient and _variant(trial) in self._incidents.recovered:
+        if not runner.is_patient and _whole_recovery(trial) in self._incidents.precedents:
             return []
         others = []
         for entry in runner.session.writes:
@@ -176,9 +186,7 @@ class IncidentTrials(Interruptions):
             if runner.is_patient or is_outdated or entry not in undisturbed:
                 undisturbed[entry] = await repeatable_run(runner, entry)
             if whole := undisturbed[entry]:
-                others.append(
-                    IncidentTrials(runner, self._incidents, self._tally, whole, is_witness=False)
-                )
+                others.append(IncidentTrials(runner, self._incidents, self._tally, whole))
         return others
 
     async def _prepare(self, trial: Trial, fault: Fault) -> tuple[Stage, View]:
@@ -198,7 +206,7 @@ class IncidentTrials(Interruptions):
         runner, run = self._runner, alarm.run
         alarms = await self._judge(alarm)
         recoveries = {NoRecovery(node.machine) for node in nodes}
-        if recoveries & self._incidents.failed_waits:
+        if recoveries & self._incidents.precedents:
             # That is reported already, and waiting for it again would cost a minute per write.
             await self._restart_all()
         if old_view and self._is_acknowledged(run) and not any(each.fails for each in alarms):
@@ -224,7 +232,7 @@ class IncidentTrials(Interruptions):
             failure = await self._await_other_writes(alarm, others)
         if failure:
             if runner.is_patient:
-                self._incidents.failed_waits |= recoveries
+                self._incidents.precedents |= recoveries
             await self._restart_all()
             alarms.append(failure)
         return alarms
@@ -321,10 +329,10 @@ class IncidentTrials(Interruptions):
             run = await self._after_repairs(run, first)
             may_come |= bool(named_in(observer.statements, run.change.tables))
         if may_come and self._undone_job(run):
-            is_known = job in self._incidents.failed_waits
+            is_known = job in self._incidents.precedents
             run = await self._after_job(run, OUTAGE if is_known else LONGEST_REPAIR)
             if self._undone_job(run):
-                self._incidents.failed_waits.add(job)
+                self._incidents.precedents.add(job)
         if (difference := self._difference(run)) is None:
             repaired = replace(alarm, kind=Advisory.REPAIRED, places=first.places)
             return [repaired] if self._runner.is_patient else []
@@ -391,7 +399,7 @@ class IncidentTrials(Interruptions):
             with suppress(Void, NoFreshRecords):
                 if failure := await other._await_recovery(alarm):
                     return failure
-        self._incidents.recovered.add(_variant(alarm.trial))
+        self._incidents.precedents.add(_whole_recovery(alarm.trial))
         return None
 
     async def _await_recovery(self, alarm: Alarm) -> Alarm | None:
@@ -431,8 +439,8 @@ class IncidentTrials(Interruptions):
         return None
 
 
-def _variant(trial: Trial) -> tuple[int, bool, bool]:
-    return id(trial.incident), trial.is_thorough, trial.is_of_worker
+def _whole_recovery(trial: Trial) -> WholeRecovery:
+    return WholeRecovery(trial.rank.turn, trial.is_thorough, trial.is_of_worker)
 
 
 def _without_expiring(view: View) -> View:

@@ -43,8 +43,16 @@ class StaleRead(NamedTuple):
     read: Entry
 
 
-FailedWait = NoRecovery | LostJob | StaleRead
-"""What a trial has awaited in vain. Such a wait is too long to be repeated in each trial."""
+class WholeRecovery(NamedTuple):
+    """A kind of trial after which all writes of the block have worked again."""
+
+    turn: int
+    is_thorough: bool
+    is_of_worker: bool
+
+
+Precedent = NoRecovery | LostJob | StaleRead | WholeRecovery
+"""The result of a wait or a check that is too slow to be repeated in each trial."""
 
 
 @dataclass(slots=True)
@@ -53,12 +61,9 @@ class Incidents:
     services: Services
     versions: VersionBuilder
     context: EvalContext
-    failed_waits: set[FailedWait] = field(default_factory=set)
-
-    recovered: set[tuple[int, bool, bool]] = field(default_factory=set)
-    """The kinds of trial after which all writes of the block have worked again."""
+    precedents: set[Precedent] = field(default_factory=set)
     undisturbed: dict[Entry, Run | None] = field(default_factory=dict)
-    """For that check, a run of each write without a fault, if it can be repeated."""
+    """For a `WholeRecovery`, a run of each write without a fault, if it can be repeated."""
 
     _nodes: dict[int, list[ClusterNode]] = field(default_factory=dict)
 

@@ -251,6 +251,15 @@ class JobFinder:
         timed = parts_of([*self.periodic_writes.places, *self.ledger.observer.relevance.timed])
         return jobs, timed, set(self.unclaimed), set(self.beside_timer)
 
+    def parts_with_own_sql(self, write: Entry) -> set[Place]:
+        """Return the parts that a write first changed only with SQL which no poll sends too."""
+        if write not in self._first_runs:
+            return set()
+        idle = self.periodic_writes.idle | self._first_runs[write].recording.without_effect
+        changes = self._own_changes(write)
+        unsure = (e for e in changes if not e.kinds or any(not k.sql or k in idle for k in e.kinds))
+        return {each.part for each in changes} - {each.part for each in unsure}
+
     def clusters_at_work(self, write: Entry) -> set[str]:
         """Return the clusters that have committed a change of a write or of its job."""
         own = self._own_changes(write) if write in self._first_runs else ()

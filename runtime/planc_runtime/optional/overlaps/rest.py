@@ -53,6 +53,8 @@ class Rest:
         if sightings >= _SIGHTINGS and not seconds:
             return contents
         lacking = self._shape(Effect(write.change, write.sent)) - shape
+        # Their commits tell whether they are still to come. An upsert may update, and add no row.
+        lacking -= self.job_finder.parts_with_own_sql(write)
         recording = await ledger.after_response(contents, observer.effects.count())
 
         def present() -> _Shape:

@@ -32,6 +32,8 @@ class Services:
     """The most seconds that a restart has taken."""
     workers: set[str] = field(init=False)
     """The machines of the nodes that have no port, neither a declared nor an open one."""
+    _listening: set[str] = field(default_factory=set)
+    """The machines that have been seen to listen, and are therefore not asked again."""
 
     def __post_init__(self) -> None:
         nodes = self.nodes
@@ -58,7 +60,9 @@ class Services:
     def listens(self, node: ClusterNode) -> bool:
         """A server may declare no port, and a worker may share its image's."""
         if node.running and isinstance(self.topology.world, ReportsListeners):
-            return self.waiter.readiness.listens(node)
+            if node.machine not in self._listening and self.waiter.readiness.listens(node):
+                self._listening.add(node.machine)
+            return node.machine in self._listening
         return bool(node.placement.ports)
 
     def cluster_of(self, machine: str) -> str:

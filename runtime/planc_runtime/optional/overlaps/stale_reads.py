@@ -80,13 +80,13 @@ class StaleReads:
                 break
             last = stale[0]
             if (waited := now() - began) > _BRIEF:
-                is_known = StaleRead(last.read) in incidents.failed_waits
+                is_known = StaleRead(last.read) in incidents.precedents
                 left = LONGEST_REPAIR - waited
                 expires = await self._entries.expires_within(stage, last.read, left)
                 if expires and all(each.read is last.read for each in stale):
                     break
                 if is_known or left < 0:
-                    incidents.failed_waits.add(StaleRead(last.read))
+                    incidents.precedents.add(StaleRead(last.read))
                     lifetime = await self._entries.seconds_left(stage, last.read)
                     return Lag(last._replace(seconds_left=lifetime), has_ended=False)
             await asyncio.sleep(_POLL)

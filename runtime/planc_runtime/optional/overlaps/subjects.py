@@ -101,10 +101,10 @@ class Subjects:
             writes, key=lambda entry: (bool(entry.change.added), entry.works_at), default=None
         )
         return [
-            IncidentTrials(
-                self.runner, incidents, self.tally, runs[entry], is_witness=entry is witness
+            IncidentTrials(self.runner, incidents, self.tally, runs[e]).plan(
+                is_witness=e is witness
             )
-            for entry in writes
+            for e in writes
         ]
 
     async def at_limit(self, entry: Entry, writes: Sequence[Entry]) -> list[Subject]:

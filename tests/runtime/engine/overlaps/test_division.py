@@ -57,12 +57,12 @@ class Stack(OwnStack):
         search.subjects = [Subject(seed, each, self.log, pace) for each in range(12)]
         super().__init__(search)
 
-    async def run(self, batch, failed_waits):
+    async def run(self, batch, precedents):
         if not self._batches:
             self.log.clear()
             raise StackLost
         self._batches -= 1
-        return await super().run(batch, failed_waits)
+        return await super().run(batch, precedents)
 
 
 def explore(seed, lives):

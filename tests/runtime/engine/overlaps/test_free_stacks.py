@@ -32,13 +32,13 @@ class Stack:
         self.log, self.rounds, self.known = log, [], []
         self._offers, self._lost_at = offers, lost_at
 
-    async def run(self, batch, failed_waits):
+    async def run(self, batch, precedents):
         for _ in range(500 if batch.group == SLOW_PAIR else 1):
             await asyncio.sleep(0)
         if batch.round is self._lost_at:
             raise StackLost
         self.rounds.append(batch.round)
-        self.known.append(failed_waits)
+        self.known.append(precedents)
         self.log.append(batch.group)
         has_offer = self._offers and batch.round is Round.FIRST
         return BatchResult([], [OFFER] * has_offer, BROKEN if batch.turn == 1 else frozenset())

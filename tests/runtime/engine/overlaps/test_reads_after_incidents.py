@@ -9,7 +9,7 @@ from planc_runtime.optional.overlaps.incident_trials import IncidentTrials
 def test_the_other_writes_follow_the_comparison_and_their_failure_counts():
     trials, steps, failure = object.__new__(IncidentTrials), AsyncMock(), Mock()
     trials._runner = Mock(is_patient=False, invariants=Mock(checks=[]))
-    trials._incidents = Mock(failed_waits=set())
+    trials._incidents = Mock(precedents=set())
     trials._judge, trials._view_of = AsyncMock(return_value=[]), AsyncMock(return_value={})
     trials._await_recovery, trials._restart_all = AsyncMock(return_value=None), AsyncMock()
     trials._judge_reads, other = steps.compare, Mock(_await_recovery=steps.other_write)

@@ -13,6 +13,7 @@ from planc_runtime.optional.overlaps.changes import change_between
 from planc_runtime.optional.overlaps.relevance import Relevance
 from planc_runtime.optional.overlaps.rest import Rest
 from planc_runtime.optional.overlaps.stages import Entry
+from planc_vocabulary.overlaps import JOB_WINDOW
 
 
 async def first_run(service, job):
@@ -41,6 +42,25 @@ def test_a_job_that_has_overtaken_the_first_response_is_awaited(service, job, vi
 
     assert change.facts == entry.change.facts
     assert entry.late.places
+
+
+def test_a_write_with_all_of_its_commits_is_at_rest_whatever_they_have_changed(service):
+    def upsert(service):
+        rows = service.tables["events"]
+        rows[:] = [{"id": 1, "times": rows[0]["times"] + 1 if rows else 1}]
+        service.log("INSERT into events on conflict do update set times = times + 1")
+
+    async def run():
+        entry = await first_run(service, upsert)
+        stage = await service.order(None, 0)
+        service.tables["events"].append({"id": 1, "times": 1})
+        stage.contents["events"] = (await service.read())["events"]
+        sent_by("web", upsert)(service)
+        await Rest(service.job_finder).after(entry, stage, 0.0, is_first=True)
+
+    asyncio.run(run())
+
+    assert service.time < JOB_WINDOW
 
 
 def test_a_timer_that_fires_meanwhile_is_no_job(service):
