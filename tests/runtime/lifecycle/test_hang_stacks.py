@@ -122,7 +122,7 @@ def test_a_hung_restart_shows_the_frames_of_the_project(tmp_path, language, redi
     assert "replay" in (folder / "stacks/n1.txt").read_text()
     assert "replay" not in (folder / "logs/n1.log").read_text()
     assert "exited" not in output
-    assert "_on_save" not in output
+    assert "sitecustomize" not in output
     if "--coverage" in options:
         assert reported(tmp_path)[file, 9 if language == "go" else 7]
 

@@ -97,14 +97,15 @@ def _find_metadata(program: ElfFile, folder: Path) -> tuple[bytes, int] | None:
 
     A node can run several programs. Each contains the hashes of its own packages.
     """
-    matching = []
+    # A search of the mapped file is slow, and a large program has hundreds of packages.
+    matching, constants = [], program.content(".rodata")
     for file in folder.glob("covmeta.*"):
         data = file.read_bytes().ljust(_META_HEADER.size, b"\0")
         magic, version, length, count, digest = _META_HEADER.unpack_from(data)
         if (magic, version, length) == (_META_MAGIC, _VERSION, len(data)):
             offsets = struct.unpack_from(f"<{count}Q", data, _META_HEADER.size)
             hashes = (data[each : each + _PACKAGE_HASH.stop][_PACKAGE_HASH] for each in offsets)
-            if all(program.data.find(each, 0) >= 0 for each in hashes):
+            if all(each in constants or program.data.find(each, 0) >= 0 for each in hashes):
                 matching.append((digest, count))
     return max(matching, key=lambda each: each[1], default=None)
 
