@@ -21,6 +21,9 @@ _MEMORY = 5.0
 """The seconds of load in a recent average. Readings include other programs, whose bursts pass."""
 _RUN_MEMORY = 30.0
 """The same for whole runs, whose starts and trials should both be in it."""
+_SHORTEST_RUN = 15.0
+"""The seconds over which the start of a new run is spread. It would otherwise look like a lasting
+demand, and keep further stacks from starting while the first one waits."""
 _CAPACITY = 0.9
 """The share of the CPUs that all loads together may need."""
 _CROWDED_CAPACITY = 0.6
@@ -104,7 +107,8 @@ class LoadDemand:
 
     def fits_like_the_others(self, running: Sequence[Activity]) -> bool:
         """Return whether one more run fits, if all need what an average one has needed so far."""
-        return (len(running) + 1) * self._busy < _CAPACITY * self._run_seconds
+        seconds = max(self._run_seconds, _SHORTEST_RUN * len(running))
+        return (len(running) + 1) * self._busy < _CAPACITY * seconds
 
     def has_room(self, running: Sequence[Activity], further: Activity) -> bool:
         """Return whether a further scenario is expected to get its CPU time."""

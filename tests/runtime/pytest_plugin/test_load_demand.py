@@ -48,6 +48,13 @@ def test_a_fourth_stack_fits_if_three_have_mostly_waited(share, fits):
     assert host.demand.fits_like_the_others(stacks) == fits
 
 
+@pytest.mark.parametrize(("seconds", "fits"), [(6, True), (18, False)])
+def test_a_fourth_stack_fits_right_after_three_have_started_quickly(seconds, fits):
+    host, stacks = Host(), runs(3, Phase.START, has_load=False)
+    host.spend(seconds, 1.0, stacks)
+    assert host.demand.fits_like_the_others(stacks) == fits
+
+
 def test_a_pause_of_busy_stacks_makes_no_room():
     host, stacks = Host(), runs(3, Phase.TRIALS, has_load=False)
     host.spend(20, 1.0, stacks)
