@@ -1,4 +1,4 @@
-"""A bounded sample of the errors that clients got: the first of each kind, with a count."""
+"""A bounded sample of the clients' errors: the first and the last of each kind, with a count."""
 
 from __future__ import annotations
 
@@ -29,7 +29,13 @@ class ErrorKind:
     sample: Exchange
     first: float
     last: float
+    latest: Reply | Exchange
+    """The last one, which is quoted on demand."""
     count: int = 1
+
+    def quote_latest(self) -> Exchange:
+        found = exchange_of(self.latest) if isinstance(self.latest, Reply) else self.latest
+        return replace(found, origin=self.sample.origin, first=self.last, last=self.last)
 
     def may_explain(self, failed: Operation) -> bool:
         if failed.cluster != self.cluster or (
@@ -45,12 +51,18 @@ class ErrorKind:
     def absorb(self, other: ErrorKind) -> None:
         if other.first < self.first:
             self.sample, self.first = other.sample, other.first
-        self.count, self.last = self.count + other.count, max(self.last, other.last)
+        if other.last > self.last:
+            self.latest, self.last = other.latest, other.last
+        self.count += other.count
 
 
 class ErrorSamples:
     def __init__(self) -> None:
         self._kinds: dict[Hashable, ErrorKind] = {}
+
+    def __getstate__(self) -> dict[str, object]:
+        """A reply cannot be sent to another process."""
+        return {"_kinds": {k: replace(e, latest=e.quote_latest()) for k, e in self._kinds.items()}}
 
     def add(
         self, client: str, operation: str, reply: Reply, now: float, origin: Origin = Origin.LOAD
@@ -62,9 +74,9 @@ class ErrorSamples:
         shape = (origin, cluster, found, reply.fields.get("status"), _shape(content[: 2 * WIDTH]))
         if (kind := self._kinds.get((client, operation, shape))) is None:
             sample = replace(exchange_of(reply), origin=origin)
-            self._keep(ErrorKind(client, operation, cluster, found, shape, sample, now, now))
+            self._keep(ErrorKind(client, operation, cluster, found, shape, sample, now, now, reply))
         else:
-            kind.count, kind.last = kind.count + 1, now
+            kind.count, kind.last, kind.latest = kind.count + 1, now, reply
 
     def merge(self, other: ErrorSamples) -> None:
         """Add the errors of another process."""
@@ -91,6 +103,14 @@ class ErrorSamples:
     def of_operations(self, operations: Iterable[Operation], healed: float) -> list[Exchange]:
         failed = [each for each in operations if not each.served]
         return self.ranked(healed, lambda kind: any(map(kind.may_explain, failed)))
+
+    def latest(self, concerns: Callable[[ErrorKind], bool]) -> list[Exchange]:
+        """Return the last error, if there is any."""
+        kinds = sorted(filter(concerns, self._kinds.values()), key=lambda kind: kind.last)
+        return [
+            replace(each.quote_latest(), is_routine=each.reply_class in _ROUTINE)
+            for each in kinds[-1:]
+        ]
 
     def ranked(
         self, healed: float, concerns: Callable[[ErrorKind], bool] = lambda kind: True

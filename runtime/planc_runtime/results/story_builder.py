@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
 from math import inf
 from typing import Any
 
@@ -127,9 +126,7 @@ def _exchanges(failure: ExpectationSummary, errors: Sequence[Exchange]) -> list[
         # A condition may compare the responses of two steps. One error of a load is enough.
         return failure.examples if failure.examples[0].first is None else failure.examples[:1]
     if failure.kind is ResultKind.NOT_SERVING:
-        # The count of an error would include earlier outages, from which the service recovered.
-        latest = sorted(errors, key=lambda each: -(each.last or 0.0))[:1]
-        return [replace(each, count=1, first=each.last) for each in latest]
+        return sorted(errors, key=lambda each: -(each.last or 0.0))[:1]
     if failure.kind in WITHOUT_SERVICE:
         return list(errors[:1])
     if failure.kind is ResultKind.VACUOUS:

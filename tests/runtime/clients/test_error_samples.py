@@ -1,5 +1,6 @@
 """The sample of errors is bounded, and its excerpts keep the cause and drop credentials."""
 
+import pickle
 import random
 import string
 
@@ -16,6 +17,18 @@ from planc_runtime.plan.undecodable_body import Undecodable
 def reply(text, status=500):
     outcome = Outcome.UNKNOWN if status >= 500 else Outcome.FAIL
     return Reply(outcome, None, str(status), "n1", {"status": status, "text": text})
+
+
+def test_the_latest_error_has_its_own_request_and_time():
+    samples, forked = ErrorSamples(), ErrorSamples()
+    for own, at in ((samples, 1), (forked, 2), (forked, 9), (samples, 5)):
+        failed = reply("frozen")
+        failed.request = lambda at=at: f"PUT /{at}"
+        own.add("kv", "write", failed, at)
+    samples.merge(pickle.loads(pickle.dumps(forked)))
+    [latest], [first] = samples.latest(lambda _: True), samples.ranked(0)
+    assert (latest.request, latest.first, latest.count) == ("PUT /9", 9, 1)
+    assert (first.request, first.first, first.count) == ("PUT /1", 1, 4)
 
 
 def test_varied_errors_displace_neither_a_frequent_nor_a_rare_kind():

@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from itertools import takewhile
 from math import inf
 from typing import Any
@@ -62,9 +63,12 @@ class StoryDetails:
         return [outage[0].invoked, outage[0].completed or outage[0].invoked] if outage else []
 
     def story(self, failure: ExpectationSummary) -> Story:
-        name = _operation_of(failure)
-        errors = self.config.errors.ranked(0.0, lambda kind: kind.operation == name)
-        story = story_of(failure, self.faults, errors or self.config.errors.ranked(0.0))
+        name, samples = _operation_of(failure), self.config.errors
+        # The first error of a kind may be from an earlier outage, from which the service recovered.
+        is_outage = failure.kind is ResultKind.NOT_SERVING
+        quote = samples.latest if is_outage else partial(samples.ranked, 0.0)
+        errors = quote(lambda kind: kind.operation == name) or quote(lambda kind: True)
+        story = story_of(failure, self.faults, errors)
         if failure.kind is ResultKind.RACE:
             return story  # The errors in the logs are those of all the other trials.
         if failure.kind is ResultKind.UNEXPECTED_EXIT and (last := self._unanswered(failure)):
