@@ -67,6 +67,8 @@ class LoadStats:
     """The times at which operations ended as they do if the service is busy."""
     nodes: tuple[str, ...] = ()
     """The nodes that its clients could choose from."""
+    leaves_followers: bool = False
+    """See `ClientSpec.leaves_followers`."""
     passed_on: set[tuple[str, float]] = field(default_factory=set)
     """See `ClientSpec.passed_on`."""
 

@@ -27,6 +27,7 @@ _OF_FINDINGS = {
     "lacks a session": table.NO_SESSION,
     "results expire": table.RESULTS_EXPIRE,
     "tests fail": table.FAILS_WITHOUT_FAULT,
+    "avoided follower": table.FOLLOWER,
 }
 _KNOWN_TO_THE_DECLARED_RUN = (table.EXPECTED_BY_MEASURE, table.EXPECTED_BY_STEP, table.NEVER_WORKED)
 """A stress run evaluates no measure, and may send an operation only after the first fault."""

@@ -134,7 +134,8 @@ class LoadRunner:
             sides = self._watching_sides(workload, share) if planned.watches_sides else None
             with sides or nullcontext(share) as share:
                 load = await self._drive(workload.client, share, parts, seconds, until)
-        return replace(load, nodes=names)
+        leaves_followers = any(each.client.leaves_followers for each in share.members)
+        return replace(load, nodes=names, leaves_followers=leaves_followers)
 
     @contextmanager
     def _watching_sides(self, workload: Workload, share: LoadShare) -> Iterator[LoadShare]:

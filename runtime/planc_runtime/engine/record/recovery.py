@@ -115,7 +115,13 @@ class LaterRestart:
 class Untestable:
     """A finding which by itself shows that a check could prove nothing."""
 
-    finding: Literal["fails without a fault", "lacks a session", "results expire", "tests fail"]
+    finding: Literal[
+        "fails without a fault",
+        "lacks a session",
+        "results expire",
+        "tests fail",
+        "avoided follower",
+    ]
     names: str = ""
 
 

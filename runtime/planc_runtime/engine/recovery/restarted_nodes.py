@@ -12,7 +12,8 @@ from planc_runtime.engine.clients.answers import is_read_only, may_block
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.patience import PATIENCE
-from planc_runtime.engine.record.recovery import Restarted, restart_event
+from planc_runtime.engine.record.recovery import Restarted, Untestable, restart_event
+from planc_runtime.engine.recovery.circumstances import Circumstances
 from planc_runtime.engine.recovery.healing import WaitReady
 from planc_runtime.engine.recovery.probes import Probes
 from planc_runtime.engine.recovery.suspects import Suspect, is_served, requests_by_operation
@@ -43,6 +44,8 @@ class _Incarnation:
     until: float
     answers: int = 0
     served_before: bool = False
+    is_untested: bool = False
+    """True if its load has never happened to ask it, and saw no node refuse a request."""
     late: bool = False
     """True if it was asked only when the scenario had ended."""
     problem: str = ""
@@ -72,8 +75,7 @@ class RestartedNodes:
     faults: ActiveFaults
     probes: Probes
     wait_ready: WaitReady
-    leaves_followers: bool
-    """True if a load may avoid followers, and so cannot show whether they refuse by design."""
+    circumstances: Circumstances
     _incarnations: list[_Incarnation] = field(default_factory=list)
     _bypassed: list[_Incarnation] = field(default_factory=list)
     """Those that no load can reach, and whose cluster got calls that only other nodes answered."""
@@ -111,7 +113,7 @@ class RestartedNodes:
         sent, client = requests_by_operation(self.oplog.history, workload), workload.client
         # A follower may refuse every change, and also reads if the load has seen that.
         is_follower = "leader" in node.service.roles and node.role != "leader"
-        must_read = self._is_untested(restart) and any(is_read_only(client, e) for e in sent)
+        must_read = restart.is_untested and any(is_read_only(client, e) for e in sent)
         if not sent or (is_follower and not must_read):
             return ""
 
@@ -181,19 +183,30 @@ class RestartedNodes:
                         each.answers += each.since <= o.invoked < each.until
                         if o.invoked < each.fault.record.start and o.workload:
                             each.served_before |= o.served
+        for each in restarts:
+            each.is_untested = self._is_untested(each) and not self._excuses_follower(each)
         return [
             each
             for each in restarts
             if each.answers
             or (each.workload and (each.served_before or each.is_new_version))
-            or self._is_untested(each)
+            or each.is_untested
         ]
 
-    def _is_untested(self, each: _Incarnation) -> bool:
-        """Return whether a load has never happened to ask a node, and saw no node refuse it."""
-        if each.workload is None or each.until < inf or each.node.spare:
+    def _excuses_follower(self, each: _Incarnation) -> bool:
+        """A load that leaves followers cannot show whether they refuse requests by design."""
+        node = each.node
+        if "leader" not in node.service.roles or node.role == "leader":
             return False
-        if self.leaves_followers and "leader" in each.node.service.roles:
+        loads = (load for block in self.phases.blocks for load in block.loads)
+        assert each.workload is not None
+        if not all(load.leaves_followers for load in loads if load.name == each.workload.name):
+            return False
+        avoided = Untestable("avoided follower", node.display_name)
+        return self.circumstances.skips(avoided, node.display_name)
+
+    def _is_untested(self, each: _Incarnation) -> bool:
+        if each.workload is None or each.answers or each.until < inf or each.node.spare:
             return False
         faults = [fault.record for fault in self.faults.all]
         if any(e.kind in DAMAGING and each.node.display_name in e.targets for e in faults):

@@ -63,7 +63,7 @@ def build_recovery(
             faults,
             restart_probes,
             is_ready,
-            config.strategy.leaves_followers,
+            circumstances,
         ),
         statements.steps.claims,
     )
