@@ -367,7 +367,6 @@ async def test_machines_start_quickly_at_a_load_of(
         ["box-0", "box-1", "box-2", "box-3", "box-4", "box-5", "box-6", "box-7"],
     ):
         # > call control.create(name, 16)
-        # facts: check
         await s.call(hypervisor.control, "create", name, 16)
 
     # > run launches at load

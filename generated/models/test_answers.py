@@ -50,11 +50,10 @@ askers = planc.workload(
 async def test_a_worker_dies_and_its_models_keep_serving(s: planc.Scenario) -> None:
 
     # > let poem = python "texts:poem"(1000)
-    # facts: check, python
+    # facts: python
     poem = await s.python("texts:poem", 1000)
 
     # > call library.store("poems", poem)
-    # facts: check
     await s.call(models.library, "store", "poems", poem)
 
     # > wait until call library.look("poems") has value.copies == 2 within 5s

@@ -23,7 +23,7 @@ class Feature(StrEnum):
     """A construct in a scenario, in the faults that it injects, or in the flows of its loads."""
 
     CHECK = "check"
-    """An expectation other than a measure, or a step that must succeed."""
+    """An expectation other than a measure, or a step that must succeed, which a load may affect."""
     DURABILITY = "durability"
     """`no acknowledged write is lost`, or `some acknowledged write is lost`."""
     APPEARS = "appears"

@@ -23,7 +23,7 @@ _DURABILITY = "no-lost-writes"
 
 def facts_of(plan: m.Plan, scenario: m.Scenario) -> Facts:
     facts = _facts_in(plan, list(m.walk_scenario(plan, scenario)))
-    return _unchecked(facts) if _only_clean_up_checks(plan, scenario) else facts
+    return _unchecked(facts) if _checks_no_load(plan, scenario) else facts
 
 
 def facts_by_line(plan: m.Plan, scenario: m.Scenario, lines: Collection[int]) -> dict[int, Facts]:
@@ -36,16 +36,32 @@ def facts_by_line(plan: m.Plan, scenario: m.Scenario, lines: Collection[int]) ->
         own = parts[starts[max(bisect_right(starts, line) - 1, 0)]]
         own += m.walk_scenario(plan, part) if isinstance(part, m.FaultUse) else [part]
     facts = {start: _facts_in(plan, own) for start, own in parts.items()}
-    if _only_clean_up_checks(plan, scenario):
+    if _checks_no_load(plan, scenario):
         return {start: _unchecked(each) for start, each in facts.items()}
     return facts
 
 
-def _only_clean_up_checks(plan: m.Plan, scenario: m.Scenario) -> bool:
-    """The calls of `after scenario` judge no load, so they alone must not cause a stress run."""
-    if not (scenario.body and isinstance(scenario.body[-1], m.AfterScenario)):
+def _checks_no_load(plan: m.Plan, scenario: m.Scenario) -> bool:
+    """Return whether only the set-up and `after scenario` have checks.
+
+    They end alike whatever the load is, so they alone must not cause a stress run.
+    """
+    body = scenario.body[_length_of_set_up(plan, scenario) :]
+    body = body[:-1] if body and isinstance(body[-1], m.AfterScenario) else body
+    if len(body) == len(scenario.body):
         return False
-    return Feature.CHECK not in facts_of(plan, scenario.changed(body=scenario.body[:-1])).features
+    parts = list(m.walk_scenario(plan, scenario.changed(body=body)))
+    return Feature.CHECK not in _facts_in(plan, parts).features
+
+
+def _length_of_set_up(plan: m.Plan, scenario: m.Scenario) -> int:
+    """Return the number of statements that have ended before the first load, or 0 without one."""
+    for position, statement in enumerate(scenario.body):
+        parts = m.walk_scenario(plan, statement)
+        # An invariant goes on watching.
+        if any(isinstance(each, m.Run | m.Always | m.Never) for each in parts):
+            return position
+    return 0
 
 
 def _unchecked(facts: Facts) -> Facts:

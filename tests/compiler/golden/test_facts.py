@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import inspect
+import re
 import runpy
 from dataclasses import replace
 from pathlib import Path
@@ -57,6 +59,17 @@ def adaptable(declaration: ScenarioDeclaration) -> Facts:
     return replace(facts, features=facts.features - {Feature.HOST_PROGRAM, Feature.EXPECTS_ERRORS})
 
 
+def assert_adapter_agrees(declaration: ScenarioDeclaration) -> None:
+    """The adapter knows no order, so it keeps the stress run for the checks of a set-up."""
+    stated, adapted = adaptable(declaration), facts_of(declaration.body)
+    before_load = inspect.getsource(declaration.body).partition("s.run(")[0]
+    if stated.workloads and re.search(
+        r"s\.(call|http|exec|python|expect|eventually)\(", before_load
+    ):
+        stated = replace(stated, features=stated.features | (adapted.features & {Feature.CHECK}))
+    assert stated == adapted, declaration.location
+
+
 def compiled(root: Path, body: str, header: str = "") -> ScenarioDeclaration:
     (root / "a.plan").write_text(PLAN % (header, body))
     (root / "idle.py").write_text("async def main(node): ...\n")
@@ -64,7 +77,7 @@ def compiled(root: Path, body: str, header: str = "") -> ScenarioDeclaration:
     assert result.plans[0].text, [each.message for each in result.diagnostics]
     (root / "test_a.py").write_text(result.plans[0].text)
     [found] = declarations(root / "test_a.py")
-    assert adaptable(found) == facts_of(found.body)
+    assert_adapter_agrees(found)
     return found
 
 
@@ -73,7 +86,7 @@ def test_the_adapter_agrees_with_the_compiler(folder: str) -> None:
     found = [each for path in (ROOT / folder).rglob("test_*.py") for each in declarations(path)]
     assert found
     for each in found:
-        assert adaptable(each) == facts_of(each.body), each.location
+        assert_adapter_agrees(each)
 
 
 def test_names_and_marks_are_not_facts(tmp_path: Path) -> None:
@@ -99,6 +112,22 @@ def test_checks_and_measures_are_separate_facts(
 ) -> None:
     facts = compiled(tmp_path, LOAD + statement).facts
     assert (Feature.CHECK in facts.features, bool(facts.measures)) == (is_check, is_measure)
+
+
+@pytest.mark.parametrize(
+    ("body", "is_check"),
+    [
+        (f"call kv.read(1)\nexpect n1.running\n{LOAD}", False),
+        (f"{LOAD}call kv.read(1)\n{LOAD}", True),
+        (f"repeat 2 times {{\ncall kv.read(1)\n{LOAD}}}", True),
+        (f"invariant always n1.running\n{LOAD}", True),
+        ("call kv.read(1)", True),
+    ],
+)
+def test_the_set_up_gives_a_stress_run_nothing_to_judge(
+    tmp_path: Path, body: str, is_check: bool
+) -> None:
+    assert (Feature.CHECK in compiled(tmp_path, body).facts.features) == is_check
 
 
 @pytest.mark.parametrize(
