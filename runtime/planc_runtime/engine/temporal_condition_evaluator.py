@@ -341,7 +341,10 @@ class Conditions:
             return _evidence_of(last, self.context.now() - began)
 
         try:
-            return await self.extender.extend(since, within, attempt, _CALL_RETRY_INTERVAL), last
+            extension = await self.extender.extend(
+                since, within, attempt, _CALL_RETRY_INTERVAL, lambda: evidence(last)
+            )
+            return extension, last
         except asyncio.CancelledError:
             if cause := self.extender.overload.explain_delay(since):
                 text = f"{describe(condition)} was not true after {within:g} s, but {cause}"

@@ -10,6 +10,7 @@ import pytest
 
 from planc_runtime.engine.overload.cpu_waits import Period
 from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.overload.patience import Standstill
 from planc_vocabulary.result_kinds import ResultKind
 
 from .families.plans import plan
@@ -55,6 +56,8 @@ class Shop(Service):
 
     async def on_copies(self, key):
         copied = [row for row, at in self.rows.items() if time.monotonic() >= at + WORK]
+        if self.has("trickles"):
+            copied = copied[: int((time.monotonic() - self.written) / 0.9)]
         return copied[1:] if self.has("loses") else copied
 
     async def on_job(self, key):
@@ -190,6 +193,42 @@ def test_a_healthy_system_does_not_fail_although_it_is_starved(host, check):
 @pytest.mark.parametrize("body", [WAIT, EVENTUALLY], ids=["wait until", "eventually"])
 def test_slowness_is_inconclusive(host, body, defect):
     summary = host.run(body, defect)
+
+    assert summary.expectations[0].kind is ResultKind.OVERLOAD, summary.because
+
+
+@pytest.fixture
+def stalled_planc(host, monkeypatch):
+    """planc is late all the time, which allows the longest extension, but the nodes can run."""
+    initialize = OverloadMonitor.__init__
+
+    def stalled(monitor, *arguments, **options):
+        initialize(monitor, *arguments, **options)
+        monitor.nodes.periods, monitor.spans = [], [(0.0, 1000.0)]
+
+    monkeypatch.setattr(OverloadMonitor, "__init__", stalled)
+    return host
+
+
+@pytest.mark.parametrize(
+    ("check", "bound"), [("eventually", 1), ("appears", 1), ("agrees with", 1), ("lost writes", 2)]
+)
+def test_an_answer_that_stays_wrong_ends_the_extension(stalled_planc, monkeypatch, check, bound):
+    body, mix, defect, _ = CHECKS[check]
+
+    early = stalled_planc.run(body, defect, mix)
+    monkeypatch.setattr(Standstill, "is_over", lambda *_: False)
+    patient = stalled_planc.run(body, defect, mix)
+
+    assert (early.verdict, patient.verdict) == ("failed", "failed"), early.because
+    assert early.duration < patient.duration - 4 * bound
+
+
+@pytest.mark.parametrize("check", [APPEARS, AGREES], ids=["appears", "agrees with"])
+def test_rows_that_keep_coming_get_the_whole_extension(stalled_planc, check):
+    orders = "".join(f"call api.place({each}) on n1\n" for each in range(6))
+
+    summary = stalled_planc.run(f"{orders} {check} within 1s", "trickles")
 
     assert summary.expectations[0].kind is ResultKind.OVERLOAD, summary.because
 

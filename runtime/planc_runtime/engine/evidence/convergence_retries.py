@@ -10,13 +10,16 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import dataclass, field
 
+from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.judge.needs import RepeatedCallReads, RepeatedReads
 from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.overload.patience import Standstill
 from planc_runtime.engine.record.entries import CatchUp
 from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.history import History
 from planc_runtime.history.windows import CONVERGENCE, SINGLE_NODE
+from planc_runtime.interfaces.reply_class import KEY_MISSING
 
 _FIRST_PAUSE = 0.05
 _LONGEST_PAUSE = 2.0
@@ -25,11 +28,14 @@ _GOOD_READS = 32
 _READ_GAP = 0.03
 
 
-async def retries(topology: Topology, extender: WaitExtender, seconds: float) -> AsyncIterator[str]:
+async def retries(
+    topology: Topology, extender: WaitExtender, history: History, seconds: float
+) -> AsyncIterator[str]:
     """Yield after growing pauses, until the time for convergence is over.
 
     A busy host extends that time by what it has taken away. In the extra time, which can confirm a
     failure but supports no pass, the value says how busy the host was. Before that it is empty.
+    The extra time ends early if the requests in `history` get no new answer.
     """
     now, pause = topology.world.now, _FIRST_PAUSE
     since = now()
@@ -39,13 +45,22 @@ async def retries(topology: Topology, extender: WaitExtender, seconds: float) ->
         pause = min(2 * pause, _LONGEST_PAUSE)
         yield ""
     if cause := extender.overload.explain_delay(since):
-        patience = extender.patience(since, seconds)
+        patience, answers = extender.patience(since, seconds), set[object]()
+        standstill = Standstill(extender.overload, seconds)
         extender.recorder.remark(
             f"the wait of {seconds:g} s for missing data was extended: {cause}"
         )
         while not patience.is_over(now()):
             await asyncio.sleep(pause)
+            began, first = now(), len(history)
             yield cause
+            sent = history.operations[first:]
+            if not (sent and all(e.served or e.reply_class in KEY_MISSING for e in sent)):
+                standstill.interrupt()
+                continue
+            answers |= {(e.node, canonical(e.args), canonical(e.value)) for e in sent}
+            if standstill.is_over(len(answers), began, now()):
+                return
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,7 +124,8 @@ class Convergence:
         turns = max(_GOOD_READS, nodes)
         waited = sum(self._waits)
         seconds = max(0.0, (CONVERGENCE if nodes > 1 else SINGLE_NODE) - waited)
-        async for delay in retries(self.topology, self.extender, seconds):
+        history = self.final_reads.oplog.history
+        async for delay in retries(self.topology, self.extender, history, seconds):
             rounds += 1
             if not await repeat():
                 continue

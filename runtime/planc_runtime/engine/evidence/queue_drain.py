@@ -74,7 +74,7 @@ class QueueDrain:
             return
         # A message may be delayed, wait for its redelivery, or be on another node.
         earlier_delay = ""
-        async for delay in retries(self.topology, self.extender, CONVERGENCE):
+        async for delay in retries(self.topology, self.extender, self.oplog.history, CONVERGENCE):
             incomplete = [
                 (queue, consumer) for queue, consumer in self._queues() if queue.missing()
             ]

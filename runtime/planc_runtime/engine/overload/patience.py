@@ -41,3 +41,28 @@ class Patience:
         overloaded = Intervals.union(self.overload.spans).within(self.since, now).duration
         lost = max(overloaded, self.overload.nodes.around(self.since, now)) + self.backlog
         return now >= self.since + self.seconds + min(lost, self.longest_extension)
+
+
+@dataclass(slots=True)
+class Standstill:
+    """The time for which a check has got one and the same wrong answer.
+
+    A system that catches up shows progress. One that shows none in a whole bound in which its nodes
+    could run has no use for the rest of an extension.
+    """
+
+    overload: OverloadMonitor
+    seconds: float
+    _answer: object = None
+    _since: float | None = None
+
+    def is_over(self, answer: object, began: float, ended: float) -> bool:
+        """Note the answer of an attempt, and return whether further attempts would be in vain."""
+        if self._since is None or answer != self._answer:
+            self._answer, self._since = answer, ended
+            return False
+        return began - self._since - self.overload.nodes.around(self._since, began) >= self.seconds
+
+    def interrupt(self) -> None:
+        """Note an attempt that has shown nothing."""
+        self._since = None

@@ -1,7 +1,8 @@
 """Extension of a wait whose bound has expired on a busy host.
 
 A busy host extends a wait, and excuses only slowness. The system gets back the time that the host
-took away. If it then still gives a wrong answer, or still lacks data, the wait has failed.
+took away. If it then still gives a wrong answer, or still lacks data, the wait has failed. It
+fails earlier if that answer has come to a `Standstill`.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
 from planc_runtime.engine.overload.detector import OverloadMonitor
-from planc_runtime.engine.overload.patience import PROMPT, Patience
+from planc_runtime.engine.overload.patience import PROMPT, Patience, Standstill
 from planc_runtime.engine.record.claims import Evidence, Extension
 from planc_runtime.engine.record.entries import LateWait
 from planc_runtime.engine.state.recorder import Recorder
@@ -33,19 +34,28 @@ class WaitExtender:
     recorder: Recorder
 
     async def extend(
-        self, since: float, bound: float, attempt: Callable[[], Awaitable[Evidence]], pause: float
+        self,
+        since: float,
+        bound: float,
+        attempt: Callable[[], Awaitable[Evidence]],
+        pause: float,
+        answer: Callable[[], object] = lambda: None,
+        *,
+        sees_load: bool = False,
     ) -> Extension | None:
         """Repeat an attempt until it holds, or until the system has had `bound` seconds to run.
 
-        Returns None without any attempt if the host was not busy.
+        `answer` returns what the last attempt has seen. `sees_load` says that it would change while
+        the system works off a load. Returns None without any attempt if the host was not busy.
         """
         if not (cause := self.overload.explain_delay(since)):
             return None
         patience, evidence = self.patience(since, bound), Evidence.SLOW
+        standstill = Standstill(self.overload, bound + (0.0 if sees_load else patience.backlog))
         # The scenario's timeout would otherwise end the extension, and excuse a wrong answer.
         with self.time_limit.suspended(), contextlib.suppress(TimeoutError):
             async with asyncio.timeout(patience.longest_extension + _LAST_ATTEMPT):
-                evidence = await self._repeat(attempt, patience, pause)
+                evidence = await self._repeat(attempt, answer, patience, standstill, pause)
         return Extension(evidence, self.phases.now() - since, cause)
 
     def patience(self, since: float, bound: float) -> Patience:
@@ -62,7 +72,12 @@ class WaitExtender:
         self.recorder.docket.append(LateWait(subject, bound, extension.elapsed, extension.cause))
 
     async def _repeat(
-        self, attempt: Callable[[], Awaitable[Evidence]], patience: Patience, pause: float
+        self,
+        attempt: Callable[[], Awaitable[Evidence]],
+        answer: Callable[[], object],
+        patience: Patience,
+        standstill: Standstill,
+        pause: float,
     ) -> Evidence:
         now, faults = self.phases.now, self._fault_state()
         while True:
@@ -74,6 +89,10 @@ class WaitExtender:
             if evidence is Evidence.HOLDS:
                 return Evidence.SLOW if patience.is_over(now() - pause - PROMPT) else evidence
             if patience.is_over(began):
+                return evidence
+            if evidence is not Evidence.WRONG:
+                standstill.interrupt()
+            elif standstill.is_over(answer(), began, now()):
                 return evidence
             await asyncio.sleep(pause)
 

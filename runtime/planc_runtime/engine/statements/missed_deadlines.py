@@ -65,8 +65,9 @@ class MissedDeadlines:
             return
         if self.conditions.why_in_vain(condition):
             return
-        began = now - within - failure.verdict.data.get(EXTENDED_BY, 0.0)
-        deadline = now + self._extra_time(within)
+        # The extension on a busy host has already watched it after its bound.
+        bound = now - failure.verdict.data.get(EXTENDED_BY, 0.0)
+        began, deadline = bound - within, bound + self._extra_time(within)
         miss = _Miss(failure.number, condition, began, within, deadline, keeps_values(condition))
         self._misses.append(miss)
         if is_plain(condition):

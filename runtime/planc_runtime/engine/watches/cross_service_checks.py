@@ -186,16 +186,20 @@ class CrossServiceChecks:
         verdict: Verdict,
         since: float,
         within: float,
-        recount: Callable[[], Awaitable[int | None]],
+        recount: Callable[[list[object]], Awaitable[int | None]],
+        selection: object,
     ) -> Polled:
         """Look again at data that was missing at the bound, until a busy host has caught up.
 
-        `recount` returns how much of it is still missing, or None if it cannot be read.
+        `recount` returns how much of it is still missing, or None if it cannot be read. It adds
+        what it has read to a list.
         """
         counts: list[int] = []
+        read: list[object] = []
 
         async def attempt() -> Evidence:
-            if (count := await recount()) is None:
+            read.clear()
+            if (count := await recount(read)) is None:
                 return Evidence.SLOW
             # A backlog that still shrinks is slow, and not lost.
             is_shrinking = bool(counts) and count < counts[-1]
@@ -205,7 +209,10 @@ class CrossServiceChecks:
             return Evidence.SLOW if is_shrinking else Evidence.WRONG
 
         pause = min(_BUSY_PAUSE, within / 2)
-        extension = await self.extender.extend(since, within, attempt, pause)
+        sees_load = isinstance(selection, Operations) and bool(self._workloads(selection))
+        extension = await self.extender.extend(
+            since, within, attempt, pause, read.copy, sees_load=sees_load
+        )
         return Polled(verdict, extension, counts[-1] if counts else 0)
 
     async def _unless_complete_elsewhere(self, verdict: Verdict, reviewed: Verdict) -> Verdict:
@@ -266,7 +273,7 @@ class CrossServiceChecks:
         # No other violation can be the result of a service that was short of CPU time.
         if is_timed and kinds in ({"missing"}, {"still present"}):
             recount = partial(self._still_missing, wanted, requests, rule)
-            return await self._extended(verdict, since, within, recount)
+            return await self._extended(verdict, since, within, recount, wanted.operations)
         return Polled(verdict)
 
     def _unless_paged(
@@ -325,13 +332,14 @@ class CrossServiceChecks:
         return sorted((o for o in sent if o.outcome is not Outcome.FAIL), key=lambda o: o.invoked)
 
     async def _still_missing(
-        self, wanted: Appears, requests: Sequence[Request], rule: Rule
+        self, wanted: Appears, requests: Sequence[Request], rule: Rule, read: list[object]
     ) -> int | None:
         """Return the number of violations if the bound ended now, or None without a result."""
         polls = self._polls(wanted, replace(rule, within=self.context.now() - rule.since))
         await polls.run()
         if polls.error:
             return None
+        read += ((each.node, each.ids) for each in polls.snapshots)
         return len(check_appearances(requests, polls.snapshots, polls.rule).violations)
 
     def _to_repeat(self, wanted: Appears) -> list[Operation]:
@@ -501,7 +509,7 @@ class CrossServiceChecks:
             verdict = await self._unless_complete_elsewhere(verdict, reviewed)
         if is_timed and verdict.result is Result.FAILED:
             recount = partial(self._still_different, failed, keyed=keyed)
-            return await self._extended(verdict, since, within, recount)
+            return await self._extended(verdict, since, within, recount, wanted.each)
         return Polled(verdict)
 
     def _unless_one_side_is_paged(self, failure: Verdict, failed: Sequence[Pair]) -> Verdict:
@@ -518,7 +526,9 @@ class CrossServiceChecks:
                 break
         return verdict
 
-    async def _still_different(self, failed: Sequence[Pair], *, keyed: bool) -> int | None:
+    async def _still_different(
+        self, failed: Sequence[Pair], read: list[object], *, keyed: bool
+    ) -> int | None:
         """Return the number of keys or rows whose difference remains, or None without a result.
 
         New differences do not count, because they may be the lag of a load that still runs.
@@ -530,7 +540,8 @@ class CrossServiceChecks:
                 sides = [await self.reader.read(first), await self.reader.read(second)]
                 if any(map(errors_in, sides)):
                     return None
-                if remaining := comparison.remaining(*map(values_in, sides)):
+                read += (values := [*map(values_in, sides)])
+                if remaining := comparison.remaining(*values):
                     break
             count += bool(remaining) if keyed else len(remaining)
         return count
