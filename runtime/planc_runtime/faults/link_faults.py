@@ -43,7 +43,7 @@ def one_way(sources: Iterable[str], targets: Iterable[str]) -> LinkSet:
 
 
 def both_ways(a: Iterable[str], b: Iterable[str]) -> LinkSet:
-    return LinkSet(permutations([frozenset(a), frozenset(b)]))
+    return LinkSet(permutations([frozenset(a), frozenset(b)], 2))
 
 
 def hosts_of(nodes: Iterable[FaultTarget]) -> list[str]:

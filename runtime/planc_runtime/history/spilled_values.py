@@ -60,7 +60,7 @@ class Spilled:
 
     def __init__(self, data: bytes) -> None:
         global _latest
-        file = _latest and _latest()
+        file = None if _latest is None else _latest()
         if file is None or not file.has_room:
             _latest = weakref.ref(file := _File())
         self._file, self._offset, self._size = file, file.append(data), len(data)

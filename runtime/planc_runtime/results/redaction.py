@@ -127,8 +127,8 @@ class Redactor:
         with editing_copy(path) as copy:
             if path.suffix in (".json", ".jsonl"):
                 with contextlib.suppress(ValueError, RecursionError):
-                    with copy.open("wb") as file:
-                        file.writelines(self._json_lines(path))
+                    with copy.open("wb") as masked:
+                        masked.writelines(self._json_lines(path))
                     return True
                 shutil.copyfile(path, copy)
             with copy.open("r+b") as writable, mmap.mmap(writable.fileno(), 0) as data:

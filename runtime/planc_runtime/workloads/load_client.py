@@ -306,10 +306,8 @@ class Client:
                 value = sender.value(data, sender.args)
             except Exception:
                 return False
-            connection, ending = (
-                sender.connection,
-                ok_completions[sender.node, data[sender.code_at]],
-            )
+            connection = sender.connection
+            ending = ok_completions[sender.node, data[sender.code_at]]
             now = clock()
             if (
                 now >= scheduler.until

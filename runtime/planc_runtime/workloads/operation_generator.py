@@ -10,6 +10,7 @@ import itertools
 import math
 import random
 import time
+from array import array
 from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
@@ -320,9 +321,8 @@ class KeyGenerator:
         self._names = [f"{prefix}-{index}" for index in cached_indexes]
         self._uniform = space.distribution not in ("sequential", "zipf", "latest")
         weights = (1 / (i + 1) ** space.parameter for i in range(space.count))
-        self._ranks = (
-            list(itertools.accumulate(weights)) if space.distribution in ("zipf", "latest") else []
-        )
+        is_ranked = space.distribution in ("zipf", "latest")
+        self._ranks = array("d", itertools.accumulate(weights) if is_ranked else ())
 
     def key_generator(self, *, for_write: bool) -> Callable[[], str]:
         """Return a function that generates the keys of one operation."""

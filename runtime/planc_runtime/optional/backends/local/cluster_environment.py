@@ -73,6 +73,8 @@ _SUPERVISOR_LOG = "supervisor.log"
 
 _KILL_TIMEOUT = 3.0
 """Seconds allowed for killing the nodes."""
+_KILL_TIMEOUT_PER_NODE = 0.25
+"""Further seconds for each node, because hundreds of them end at once on a few cores."""
 _CLOSE_TIMEOUT = 1.5
 """Seconds that the supervisor gets to clean up before it is killed, plus any time left over."""
 _EXIT_TIMEOUT = 0.5
@@ -414,6 +416,7 @@ class LocalWorld(InterceptedWorld):
         """
         running = {name: self._pids(node) for name, node in self._nodes.items()}
         grace = max((node.shutdown_seconds for node in self._nodes.values()), default=0.0)
+        grace += _KILL_TIMEOUT_PER_NODE * len(self._nodes)
         start = time.monotonic()
         try:
             await self._end_nodes(grace + _KILL_TIMEOUT)
