@@ -37,3 +37,17 @@ def _counted(work: Callable[[int], int], size: int) -> tuple[int, Counter[str]]:
         return work(size), calls
     finally:
         sys.setprofile(earlier)
+
+
+def growth_of_calls(work: Callable[[int], object], size: int) -> float:
+    """Return the calls for one more unit beyond twice a size, divided by those up to there.
+
+    The ratio is 1 for linear work, and 2 for quadratic work. A first run fills the caches.
+    """
+
+    def calls(factor: int) -> int:
+        return _counted(lambda size: bool(work(size)), factor * size)[1].total()
+
+    work(size)
+    once, twice, four_times = calls(1), calls(2), calls(4)
+    return (four_times - twice) / (2 * (twice - once))

@@ -1,0 +1,1 @@
+"""Benchmark of how planc's CPU time and memory grow with its input."""
