@@ -6,6 +6,7 @@ an end, but is no evidence that the system recovers from the fault that began it
 
 from __future__ import annotations
 
+from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -45,15 +46,20 @@ def hidden_outages(
 ) -> list[HiddenOutage]:
     """Return the outages of the service, a kind of operation or a node that span a restart."""
     first = min(each.start for each in timeline.faults)
-    if not (restarts := [e.start for e in timeline.faults if e.restarts and e.start > first]):
+    if not (restarts := sorted(e.start for e in timeline.faults if e.restarts and e.start > first)):
         return []
     outages = [(each, overall) for each in streams]
     for service in (overall, *kinds, *_nodes(overall, timeline, first)):
         found = {each.start: each for each in map(service.outage_at, restarts) if each}
         outages += [(each, service) for each in found.values() if each.length > GRACE]
+    outages = [(each, service) for each, service in outages if _spans_one_of(each, restarts)]
     clusters = {each: _linked(each.operations, timeline) for each in {e for _, e in outages}}
     hidden = (_hidden(each, clusters[service], timeline) for each, service in outages)
     return list(filter(None, hidden))
+
+
+def _spans_one_of(outage: Outage, moments: Sequence[float]) -> bool:
+    return bisect_right(moments, outage.start + GRACE) < bisect_left(moments, outage.end)
 
 
 def _nodes(overall: Service, timeline: Timeline, first_fault: float) -> Iterator[KindService]:

@@ -19,7 +19,7 @@ from planc_runtime.checkers.measures.sample_filtering_and_reclassification impor
     GRACE,
     stall_threshold,
 )
-from planc_runtime.history import FaultWindow, Operation, Outcome, Timeline
+from planc_runtime.history import Operation, Outcome, Timeline
 from planc_runtime.history.windows import Load
 from planc_runtime.interfaces.reply_class import ReplyClass
 
@@ -250,26 +250,39 @@ def _kinds(operations: Sequence[Operation], timeline: Timeline) -> dict[str, lis
     return kinds
 
 
-def unrecovered_node(whole: Service, fault: FaultWindow, timeline: Timeline) -> str | None:
-    """Return a node that kept failing every request long after a fault was healed.
+def unrecovered_nodes(whole: Service, timeline: Timeline) -> list[tuple[str, bool]]:
+    """Return the nodes that kept failing every request long after their faults were healed.
 
-    The fault may have hit the node or its dependency. That is a defect only if all nodes served
+    Each comes with True if it did so after the faults that hit it, and with False if it did so
+    after all faults, which may have hit its dependency. That is a defect only if all nodes served
     requests before, since a former leader may refuse permanently.
     """
     first = min(each.start for each in timeline.faults)
-    before = [o for o in whole.operations if o.display_node and (o.completed or inf) < first]
-    serving = {o.display_node for o in before if o.served}
-    if len(serving) < 2 or any(o.display_node not in serving for o in before):
-        return None
-    for node in sorted(filter(None, serving)):
-        is_target = node in fault.targets
-        ends = (each.end for each in timeline.faults if node in each.targets or not is_target)
-        healed = max(inf if end is None else end for end in ends)
-        requests = [o for o in whole.operations if o.display_node == node and o.invoked > healed]
-        is_lasting = len(requests) >= MIN_FAILURES and requests[-1].invoked > healed + STARTUP
-        if is_lasting and not any(o.served for o in requests):
-            return node
-    return None
+    sent: dict[str, list[Operation]] = defaultdict(list)
+    for o in whole.operations:
+        if o.display_node:
+            sent[o.display_node].append(o)
+    before = {node: [o for o in own if (o.completed or inf) < first] for node, own in sent.items()}
+    serving = sorted(node for node, own in before.items() if any(o.served for o in own))
+    if len(serving) < 2 or len(serving) < sum(map(bool, before.values())):
+        return []
+    own_heal: dict[str, float] = {}
+    for fault in timeline.faults:
+        for node in fault.targets:
+            own_heal[node] = max(own_heal.get(node, -inf), inf if fault.end is None else fault.end)
+    last_heal = timeline.healed
+    return [
+        (node, is_target)
+        for node in serving
+        for is_target, healed in ((True, own_heal.get(node, inf)), (False, last_heal))
+        if _keeps_failing(sent[node], healed)
+    ]
+
+
+def _keeps_failing(sent: Sequence[Operation], healed: float) -> bool:
+    requests = [o for o in sent if o.invoked > healed]
+    is_lasting = len(requests) >= MIN_FAILURES and requests[-1].invoked > healed + STARTUP
+    return is_lasting and not any(o.served for o in requests)
 
 
 def _before_final_heal(operations: Sequence[Operation], timeline: Timeline) -> Sequence[Operation]:

@@ -7,9 +7,11 @@ lasts until the load ends is a lower bound, and so is a recovery that only a lat
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from math import inf, isinf
+from typing import NamedTuple
 
 from planc_runtime.checkers.measures.hidden_outages import hidden_outages
 from planc_runtime.checkers.measures.interval_comparison import Bounds
@@ -20,7 +22,7 @@ from planc_runtime.checkers.measures.outage_detection import (
     Service,
     Span,
     services,
-    unrecovered_node,
+    unrecovered_nodes,
 )
 from planc_runtime.checkers.measures.registry import MeasureInput, per_window
 from planc_runtime.checkers.measures.sample_filtering_and_reclassification import GRACE
@@ -51,6 +53,17 @@ class _Recovery:
     @property
     def value(self) -> float:
         return 0.0 if self.worst is None else self.worst.length
+
+
+class _Run(NamedTuple):
+    """What the recoveries from all faults of a run share."""
+
+    overall: Service
+    kinds: Sequence[KindService]
+    streams: Sequence[Outage]
+    timeline: Timeline
+    unrecovered_nodes: Sequence[tuple[str, bool]]
+    last_fault_start: float
 
 
 @per_window("recovery")
@@ -96,9 +109,10 @@ def recovery(
     if not faults:
         return no_measurement("s", "no fault was active")
     overall, kinds = services(operations, timeline)
-    found = sorted(
-        (_recovery(f, overall, kinds, streams, timeline) for f in faults), key=lambda r: -r.value
-    )
+    failing = unrecovered_nodes(overall, timeline)
+    last_start = max(each.start for each in timeline.faults)
+    run = _Run(overall, kinds, streams, timeline, failing, last_start)
+    found = sorted((_recovery(each, run) for each in faults), key=lambda each: -each.value)
     if not any(overall.was_due(fault.start, inf) for fault in faults) and not found[0].value:
         return no_measurement("s", found[0].reason, len(faults))
     widest = max(found, key=lambda each: each.bounds.high)
@@ -115,13 +129,8 @@ def recovery(
     return measured
 
 
-def _recovery(
-    fault: FaultWindow,
-    overall: Service,
-    kinds: Sequence[KindService],
-    streams: Sequence[Outage],
-    timeline: Timeline,
-) -> _Recovery:
+def _recovery(fault: FaultWindow, run: _Run) -> _Recovery:
+    overall, kinds, streams, timeline, failing, last_start = run
     name = f"{fault.name} at {seconds(fault.start)} s"
     end = min(timeline.end, inf if fault.end is None else fault.end + timeline.settle)
     load = next((start for start, last in timeline.load_spans if fault.start < last), inf)
@@ -140,7 +149,7 @@ def _recovery(
     first = overall.first_served_since(fault.start) - fault.start
     low = max((outage.least for outage in outages), default=0.0)
     high = max([first, *(outage.end - outage.earliest for outage in possible)])
-    if all(other.start <= fault.start for other in timeline.faults):
+    if fault.start >= last_start:
         # A service that came back for a moment and then stayed down has not recovered.
         possible += filter(None, (each.final_outage() for each in (overall, *expected)))
         possible += (each for each in _from(fault.start, inf, streams) if each.is_open)
@@ -151,7 +160,7 @@ def _recovery(
         reason = f"no operation was due during {name} or after it; {_RUN_LONGER}"
     elif untested:
         reason = f"no {untested[0]} was served after {name}; {_RUN_LONGER}, or raise its share"
-    elif node := unrecovered_node(overall, fault, timeline):
+    elif node := next((e for e, is_target in failing if is_target == (e in fault.targets)), None):
         reason = f"after {name}, {node} failed every request; read its log, or {_RUN_LONGER}"
     elif fault.start < load:
         reason = f"no load was running when {name} began; inject it inside the `run` block"
@@ -203,7 +212,8 @@ def downtime(
     waited counts if it is longer than GRACE, because every request waits for a moment.
     """
     overall, kinds = services(operations, timeline)
-    errors = {id(o) for o in operations if _is_error(o, spans, timeline)}
+    fault_starts = sorted(each.start for each in timeline.faults)
+    errors = {id(o) for o in operations if _is_error(o, spans, fault_starts)}
     observed: list[Outage] = []
     possible: list[Outage] = []
     for service in (overall, *kinds):
@@ -240,7 +250,7 @@ def downtime(
     return measured.widened(Bounds(low, high), reason)
 
 
-def _is_error(operation: Operation, spans: Intervals, timeline: Timeline) -> bool:
+def _is_error(operation: Operation, spans: Intervals, fault_starts: Sequence[float]) -> bool:
     """Return whether an operation shows that the service was down inside the spans.
 
     A working database aborts transactions, and a fault just after a window may break a request
@@ -251,7 +261,7 @@ def _is_error(operation: Operation, spans: Intervals, timeline: Timeline) -> boo
         return False
     if operation.served and not needed_login(operation):
         return False
-    is_overtaken = any(sent < each.start <= ended for each in timeline.faults)
+    is_overtaken = bisect_right(fault_starts, sent) < bisect_right(fault_starts, ended)
     return not is_overtaken or spans.covers(operation)
 
 
