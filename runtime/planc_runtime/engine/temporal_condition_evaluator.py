@@ -28,8 +28,8 @@ from planc_runtime.engine.monitor.condition_observation_coverage import (
     visible_times,
 )
 from planc_runtime.engine.monitor.condition_sampler import (
+    Quiet,
     Sample,
-    is_plain,
     sample_condition,
     sample_without_requests,
 )
@@ -57,7 +57,7 @@ from planc_runtime.interfaces.exchange import QuotingError, RequestFailed
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.call_results import per_node
 from planc_runtime.plan.expectations import judges_load
-from planc_runtime.plan.expr import Qualified, describe
+from planc_runtime.plan.expr import AsyncExpr, Qualified, describe, subexpressions
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scope import Missing, WrongItems
 from planc_runtime.results.summary import PartSummary, Reason
@@ -70,6 +70,7 @@ if TYPE_CHECKING:
 _CALL_RETRY_INTERVAL = 0.1
 """Seconds between two attempts of a call."""
 _LONGEST_BACKOFF = 0.5
+_PASS = Quiet(True, shows_values=True)
 
 _Claim = TypeVar("_Claim", Looked, Awaited)
 OnMiss = Callable[[Sample], None] | None
@@ -165,9 +166,11 @@ class Conditions:
         """Wait until a condition holds. Return the elapsed seconds or None, and the last sample."""
         clock = self.context.now
         began, context = clock(), self.context
-        quiet = False if is_plain(condition) else None
+        # The evidence of a miss needs another look, which must not send a request.
+        fetches = any(isinstance(each, AsyncExpr) for each in subexpressions(condition))
+        quiet = None if fetches else Quiet.of(condition, False)
         was_false = False
-        if quiet is False:
+        if quiet is not None and quiet.is_plain:
             # The last poll cannot end the wait, but it can show that a fault has been felt.
             earlier = await sample_condition(condition, context, self.observations, since, quiet)
             was_false = earlier.holds is False
@@ -182,7 +185,7 @@ class Conditions:
             was_false = was_false or last.holds is False
             remaining = began + within - clock()
             if remaining <= 0 or last.is_type_error:
-                if quiet is False:
+                if quiet is not None:
                     last = await sample_condition(condition, context, self.observations, since)
                 return None, last
             with contextlib.suppress(TimeoutError):
@@ -266,10 +269,11 @@ class Conditions:
         began = clock()
         if isinstance(condition, CallCondition):
             return await self.sample_call(condition, began)
-        sample = await sample_condition(condition, self.context, self.observations, began)
+        look = partial(sample_condition, condition, self.context, self.observations, began, _PASS)
+        sample = await look()
         while sample.awaits_nodes and clock() - began < SILENCE_GRACE:
             await self.context.observed()
-            sample = await sample_condition(condition, self.context, self.observations, began)
+            sample = await look()
         return sample
 
     async def look(self, condition: Any) -> Looked:
@@ -503,12 +507,12 @@ class InvariantMonitor:
     unknown: Sequence[str] = ()
     qualified: Sequence[Qualified] = ()
     roles: dict[tuple[str, str], None] = field(default_factory=dict)
-    quiet: bool | None = field(init=False)
+    quiet: Quiet = field(init=False)
 
     def __post_init__(self) -> None:
         self.since = self.context.now()
         self.part = self.recorder.part
-        self.quiet = self.wanted if is_plain(self.condition) else None
+        self.quiet = Quiet.of(self.condition, self.wanted)
 
     async def prepare(self) -> None:
         """Poll what the condition reads, so that `watch` does not begin with an earlier state."""
@@ -554,7 +558,7 @@ class InvariantMonitor:
 
         def look(by_poll: bool) -> None:
             # A poll wakes this task, unless it waits for a request of the condition.
-            is_woken = by_poll and self.quiet is not None
+            is_woken = by_poll and self.quiet.is_plain
             # A block heals its faults as soon as it has cancelled this task.
             if not is_woken and task.cancelling() == cancellations:
                 variables.run(self.look)
@@ -571,7 +575,7 @@ class InvariantMonitor:
         """Look for a violation in the current state. It is not counted as an observation."""
         if self.violation is None and not self.is_left_out:
             found = sample_without_requests(
-                self.condition, self.context, self.observations, self.since
+                self.condition, self.context, self.observations, self.since, self.quiet
             )
             self._keep_violation(found.of_running_nodes())
 

@@ -86,3 +86,8 @@ def head_lines(lines: Sequence[str], most: int, rest: str) -> list[str]:
     if len(lines) <= most + 1:
         return list(lines)
     return [*lines[:most], f"... {len(lines) - most:,} more lines {rest}"]
+
+
+def file_text(content: bytes) -> str:
+    """Decode the content of a file as `Path.read_text` does, with universal newlines."""
+    return content.decode(errors="replace").replace("\r\n", "\n").replace("\r", "\n")

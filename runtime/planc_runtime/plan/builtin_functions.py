@@ -5,15 +5,20 @@ from __future__ import annotations
 from base64 import b64decode, b64encode
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 from planc_runtime.interfaces.exact_json import parse_json
+from planc_runtime.interfaces.text_conversion import file_text
 from planc_runtime.interfaces.unit_formatting import show_literal
 from planc_runtime.plan.comparisons import InvalidComparison, NodeTexts, equal
 from planc_runtime.plan.compound_expr import Call, Items, Text
+from planc_runtime.plan.comprehensions import Comprehension
 from planc_runtime.plan.expr import (
+    Binary,
     Expr,
     Field,
+    GrowingText,
     Probe,
     Var,
     describe,
@@ -52,13 +57,9 @@ def _same(values: Iterable[Any]) -> bool:
 
 
 def _distinct(values: Iterable[Any]) -> list[Any] | NodeSet:
-    if isinstance(values, NodeSet):
-        return NodeSet(values.nodes)
-    found: list[Any] = []
-    for value in values:
-        if value not in found:
-            found.append(value)
-    return found
+    from planc_runtime.plan.list_index import distinct_values
+
+    return NodeSet(values.nodes) if isinstance(values, NodeSet) else distinct_values(values)
 
 
 def _without(value: Any, *names: str) -> Any:
@@ -103,17 +104,12 @@ def _to_float(value: Any) -> float:
     return parse_decimal(value) if isinstance(value, str) else add(value, 0.0)
 
 
-def _file_text(content: bytes) -> str:
-    """Decode the content of a file as `Path.read_text` does, with universal newlines."""
-    return content.decode(errors="replace").replace("\r\n", "\n").replace("\r", "\n")
-
-
 def _read_log(node: NodeView) -> str:
-    return _file_text(node.log.read())
+    return node.log_text.whole(node.log)
 
 
 def _read_file(node: NodeView, path: str) -> str:
-    return _file_text(_read_bytes(node, path))
+    return file_text(_read_bytes(node, path))
 
 
 def _file_size(node: NodeView, path: str) -> int:
@@ -211,7 +207,8 @@ def count(x: Any, by: str | None = None) -> Expr:
 
 def sum_(x: Any) -> Expr:
     """Add the values of a list."""
-    return Call("sum", total, (x,))
+    is_list = isinstance(x, Comprehension) and x.key is None
+    return Call("sum", total, (replace(x, is_summed=True) if is_list else x,))
 
 
 def min_(*x: Any) -> Expr:
@@ -533,9 +530,27 @@ def status_of(target: Any) -> Expr:
     return StatusOf(target, "status")
 
 
+class LogOf(Call, GrowingText):
+    """`log(n1)`."""
+
+    __slots__ = ()
+
+    def search(self, search: Binary, part: Any, scope: Scope) -> Any:
+        nodes, wanted = value_of(self.arguments[0], scope), value_of(part, scope)
+        if not isinstance(wanted, str) or not nodes.nodes:
+            whole = self.value(scope)
+        elif search.symbol == "matches":
+            return any(node.log_text.matches(node.log, wanted) for node in nodes)
+        else:
+            # To the operator, the text that was found is as good as the whole log.
+            whole = _text_per_node(lambda e: wanted * e.log_text.contains(e.log, wanted), nodes)
+        left, right = (wanted, whole) if search.symbol == "in" else (whole, wanted)
+        return search.applied(left, right, scope)
+
+
 def log_of(target: Any) -> Expr:
     """Return a node's log output."""
-    return _observation("log", _text_per_node, _read_log, target)
+    return LogOf("log", partial(_text_per_node, _read_log), (AsNodes(target),))
 
 
 def file(target: Any, path: Any) -> Expr:

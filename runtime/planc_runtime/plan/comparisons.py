@@ -21,6 +21,8 @@ from planc_vocabulary.decimals import plain_number
 
 Comparison = Callable[[Any, Any], bool]
 _SCALARS = frozenset({str, int, float, bool})
+LONG_LIST = 32
+"""The number of items from which a search uses `list_index`."""
 
 
 class InvalidComparison(Exception):
@@ -192,6 +194,8 @@ def _contains(whole: Any, part: Any) -> bool:
             return _has_fields(whole, part)
         case Headers() if isinstance(part, str):
             return part in whole
+        case NodeSet() if isinstance(part, NodeSet):
+            return _unanimous(map(set(whole.display_names).__contains__, part.display_names))
         case NodeSet():
             return _contains(whole.one_by_one(), part)
         case Collection() if isinstance(part, NodeSet):
@@ -209,7 +213,7 @@ def _is_in(part: Any, whole: Any) -> bool:
     found = _contains(whole, part)
     # In `reply in [A, B]`, a reply that has lost some of its fields must not pass.
     if found and isinstance(part, Mapping) and isinstance(whole, list | tuple):
-        if part in whole:
+        if part in _candidates(whole, part):
             return True
         raise InvalidComparison(
             f"finds {show(part)} only as a part of a record; `LIST contains RECORD` accepts that"
@@ -228,16 +232,25 @@ def _text_contains(text: str, part: Any) -> bool:
 
 def _any_item(items: Collection[Any], part: Any, matches: Comparison) -> bool:
     """A list may mix types, so a search is invalid only if it is so for every item."""
-    invalid = []
+    if any(_leniently(matches, part, item) for item in _candidates(items, part)):
+        return True
+    invalid = None
     for item in items:
         try:
-            if matches(part, item):
-                return True
+            return matches(part, item)
         except InvalidComparison as error:
-            invalid.append(error)
-    if invalid and len(invalid) == len(items):
-        raise invalid[0]
+            invalid = invalid or error
+    if invalid is not None:
+        raise invalid
     return False
+
+
+def _candidates(items: Collection[Any], part: Any) -> Collection[Any]:
+    if len(items) < LONG_LIST:
+        return items
+    from planc_runtime.plan.list_index import candidates
+
+    return candidates(items, part)
 
 
 def _item_matches(part: Any, item: Any) -> bool:
@@ -302,7 +315,7 @@ def _leniently_equal(left: Any, right: Any) -> bool:
 
 
 def _leniently_contains(whole: Any, part: Any) -> bool:
-    if type(whole) is list and part in whole:
+    if type(whole) is list and part in _candidates(whole, part):
         return True
     try:
         return _contains(whole, part)
@@ -314,7 +327,7 @@ def _leniently_contains(whole: Any, part: Any) -> bool:
 
 def _is_leniently_in(part: Any, whole: Any) -> bool:
     if isinstance(part, dict) and isinstance(whole, list | tuple):
-        return part in whole
+        return part in _candidates(whole, part)
     return _leniently_contains(whole, part)
 
 

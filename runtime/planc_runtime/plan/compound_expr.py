@@ -450,7 +450,7 @@ def deep_value(thing: Any, scope: Scope) -> Any:
     """Return a literal with the expressions inside it evaluated."""
     match thing:
         case Expr():
-            return thing.value(scope)
+            return value_of(thing, scope)
         case Mapping():
             return {key: deep_value(item, scope) for key, item in thing.items()}
         case list() | tuple():

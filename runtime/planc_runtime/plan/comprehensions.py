@@ -7,11 +7,12 @@ each of its items in turn.
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, fields, is_dataclass, replace
-from typing import Any, NamedTuple
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, fields, is_dataclass, replace
+from typing import TYPE_CHECKING, Any, NamedTuple
 
-from planc_runtime.plan.comparisons import with_type
+from planc_runtime.plan.comparisons import LONG_LIST, with_type
 from planc_runtime.plan.compound_expr import (
     Both,
     Call,
@@ -37,12 +38,15 @@ from planc_runtime.plan.expr import (
     subexpressions,
     value_of,
 )
-from planc_runtime.plan.nodeset import Each, NodeSet, flat
+from planc_runtime.plan.nodeset import Each, NodeSet, Requests, flat
 from planc_runtime.plan.scope import Missing, NodeDown, Scope, WrongType
-from planc_runtime.plan.truth import is_true
+from planc_runtime.plan.truth import Truths, is_true
 from planc_runtime.plan.value_formatting import show
 from planc_runtime.plan.value_range_checks import check_limit, is_lazy, size_of
 from planc_vocabulary.limits import CONSTANT_SIZE, REPEATS
+
+if TYPE_CHECKING:
+    from planc_runtime.plan.earlier_rounds import EarlierRounds
 
 _FUNCTIONS: Mapping[str, Callable[[Any], Any]] = {"all": all, "any": any, "count": sum}
 _DECIDING = {"all": False, "any": True}
@@ -141,11 +145,50 @@ class Comprehension(Expr):
     item: Expr
     loops: tuple[Loop, ...]
     key: Expr | None = None
+    is_summed: bool = False
+    """Whether it is the argument of `sum`, to which an item that is false adds nothing."""
+    _earlier: dict[Hashable, EarlierRounds] = field(default_factory=dict, init=False, repr=False)
 
     def value(self, scope: Scope) -> Any:
+        entries = self.evaluated(Comprehension._entries, scope, self._earlier)
+        if self.key is not None:
+            return dict(entries)
+        return entries if isinstance(entries, Each) and entries.left_out else flat(list(entries))
+
+    def evaluated(
+        self,
+        evaluate: Callable[[Comprehension, Scope], list[Any]],
+        scope: Scope,
+        earlier: dict[Hashable, EarlierRounds],
+        deciding: bool | None = None,
+    ) -> list[Any]:
+        """Apply `evaluate`, but only to the new items if an outermost loop is over requests."""
+        if _ROUNDS in scope.names or id(self) in scope.readings:
+            return evaluate(self, scope)
+        first, *others = self.loops
+
+        def of(items: Any) -> list[Any]:
+            loop = first._replace(values=NamedValue(items, describe(first.values)))
+            return evaluate(replace(self, loops=(loop, *others)), scope)
+
+        try:
+            items = value_of(first.values, scope)
+        except Missing:
+            return evaluate(self, scope)
+        if not isinstance(items, Requests):
+            return of(items)
+        from planc_runtime.plan.earlier_rounds import EarlierRounds
+        from planc_runtime.plan.loop_analysis import named_inputs
+
+        rounds = earlier.setdefault((scope.strict_types, scope.responder), EarlierRounds())
+        if (inputs := named_inputs(self)) is None or not rounds.is_valid_for(inputs):
+            return of(items)
+        return rounds.results(items, of, deciding)
+
+    def _entries(self, scope: Scope) -> Each:
         values, size = [], 1
         left_out: tuple[str, ...] = ()
-        for each in self.rounds(scope):
+        for each in self.rounds(scope, self.item if self.is_summed else None):
             if isinstance(each, _LeftOut):
                 left_out += each.nodes
                 continue
@@ -154,17 +197,15 @@ class Comprehension(Expr):
             values.append(self._entry(each.scope))
             if isinstance(values[-1], list | dict) or not each.scope.names[_OF_VIEW]:
                 size = check_limit(CONSTANT_SIZE, size + size_of(values[-1]))
-        if self.key is not None:
-            return dict(values)
-        return Each(values, left_out) if left_out else flat(values)
+        return Each(values, left_out)
 
     def _entry(self, scope: Scope) -> Any:
         if self.key is None:
-            return self.item.value(scope)
+            return value_of(self.item, scope)
         key = self.key.value(scope)
         if isinstance(key, list | tuple | Mapping | NodeSet):
             raise WrongType(f"`{self.key.describe()}` is {with_type(key)}, which names no field")
-        return key, self.item.value(scope)
+        return key, value_of(self.item, scope)
 
     async def prefetch(self, scope: Scope) -> None:
         """Run the loops now if they fetch values, because each round has its own."""
@@ -178,9 +219,10 @@ class Comprehension(Expr):
                 rounds.append(step)
         scope.readings[id(self)] = rounds
 
-    def rounds(self, scope: Scope) -> Iterator[_Round | _LeftOut]:
+    def rounds(self, scope: Scope, wanted: Any = None) -> Iterator[_Round | _LeftOut]:
+        """Yield the rounds. Those in which the condition `wanted` is false may be left out."""
         fetched = scope.readings.get(id(self))
-        for step in self._steps(scope, self.loops) if fetched is None else fetched:
+        for step in self._steps(scope, self.loops, wanted) if fetched is None else fetched:
             if isinstance(step, _Round) and fetched is not None:
                 own = replace(scope, names=step.scope.names, readings=step.scope.readings)
                 yield step._replace(scope=own)
@@ -188,7 +230,7 @@ class Comprehension(Expr):
                 yield step
 
     def _steps(
-        self, scope: Scope, loops: Sequence[Loop], *, own_readings: bool = False
+        self, scope: Scope, loops: Sequence[Loop], wanted: Any = None, *, own_readings: bool = False
     ) -> Iterator[_Round | _LeftOut | _Needed]:
         from planc_runtime.plan.loop_items import loop_items
 
@@ -200,13 +242,20 @@ class Comprehension(Expr):
         yield _Needed(loop.values, scope)
         try:
             values = value_of(loop.values, scope)
-            items = loop_items(values)
+            items = values if isinstance(values, list) else loop_items(values)
         except Missing as missing:
             yield _Round(scope, missing)
             return
         if isinstance(values, Each) and values.left_out:
             yield _LeftOut(values.left_out)
         is_of_view = is_lazy(items) and _ROUNDS not in scope.names
+        # Rounds that fetch values share nothing, because time passes between them.
+        if len(items) >= LONG_LIST and not own_readings:
+            scope = self._with_invariants(scope, len(self.loops) - len(loops))
+            filters = loop.conditions or ([wanted] if len(loops) == 1 else [None])
+            # An index pays only for a loop that is repeated.
+            if _ROUNDS in scope.names and isinstance(values, list):
+                items = _selected(values, loop, filters[0], scope)
         for item in items:
             if not is_of_view:
                 check_limit(REPEATS, next(counter))
@@ -222,7 +271,16 @@ class Comprehension(Expr):
                     yield _Round(own, missing)
                     break
             else:
-                yield from self._steps(own, loops[1:], own_readings=own_readings)
+                yield from self._steps(own, loops[1:], wanted, own_readings=own_readings)
+
+    def _with_invariants(self, scope: Scope, depth: int) -> Scope:
+        """Let the rounds of a loop share the parts that depend neither on it nor on later ones."""
+        from planc_runtime.plan.loop_analysis import invariants
+
+        own: dict[int, list[Any]] = {
+            id(each): [] for each in invariants(replace(self, loops=self.loops[depth:]))
+        }
+        return replace(scope, invariants={**own, **(scope.invariants or {})})
 
     def items_in(self, scope: Scope) -> dict[str, Any]:
         """Return the items of a round by their names."""
@@ -238,6 +296,17 @@ class Comprehension(Expr):
         return only_expressions(*in_loops, self.key, self.item)
 
 
+def _selected(items: Sequence[Any], loop: Loop, condition: Any, scope: Scope) -> Sequence[Any]:
+    """Leave out items for which a condition such as `order.id == payment.order` is false."""
+    from planc_runtime.plan.list_index import without_unequal
+    from planc_runtime.plan.loop_analysis import selecting_equality
+
+    if equality := selecting_equality(loop, condition):
+        with suppress(Missing):
+            return without_unequal(items, equality[0], value_of(equality[1], scope))
+    return items
+
+
 @dataclass(frozen=True, eq=False, slots=True)
 class ForEachItem(Expr):
     """The results of a condition for its items, up to the first that decides them all."""
@@ -245,12 +314,21 @@ class ForEachItem(Expr):
     condition: Expr
     """A comprehension, or its short form."""
     deciding: bool | None = None
+    _earlier: dict[Hashable, EarlierRounds] = field(default_factory=dict, init=False, repr=False)
 
-    def value(self, scope: Scope) -> Each:
+    def value(self, scope: Scope) -> Truths:
+        found = self._comprehension(scope).evaluated(
+            self._results, scope, self._earlier, self.deciding
+        )
+        return Truths(found, found.left_out if isinstance(found, Each) else ())
+
+    def _results(self, comprehension: Comprehension, scope: Scope) -> Each:
         results: list[bool] = []
         down: list[str] = []
-        comprehension, has_items = self._comprehension(scope), False
-        for each in comprehension.rounds(scope):
+        has_items = False
+        # Only `all` depends on the items for which the condition is false.
+        wanted = None if self.deciding is False else comprehension.item
+        for each in comprehension.rounds(scope, wanted):
             if isinstance(each, _LeftOut):
                 down += each.nodes
                 continue
@@ -373,12 +451,12 @@ def _candidates(part: Expr, scope: Scope) -> Iterator[Expr]:
                 yield from _candidates(inner, scope)
 
 
-def _list_in_path(field: Field, scope: Scope) -> Expr | None:
+def _list_in_path(path: Field, scope: Scope) -> Expr | None:
     """Return the shortest start of a path that is a list, and whose items have the next field."""
-    owner = field.owner
+    owner = path.owner
     if isinstance(owner, Field) and (shorter := _list_in_path(owner, scope)) is not None:
         return shorter
-    if not isinstance(field.key, str):
+    if not isinstance(path.key, str):
         return None
     try:
         items = _items_of(owner.value(scope))
@@ -386,12 +464,14 @@ def _list_in_path(field: Field, scope: Scope) -> Expr | None:
         return None  # A call that has failed has no value, but it has `json`.
     if items is None:
         return None
+    if isinstance(items, Requests) and not isinstance(owner, NamedValue | Var):
+        return owner
     try:
-        field.value(scope)
+        path.value(scope)
     except Missing:
         return owner  # An item lacks the field, which the condition may allow with `or none`.
     # In `r.value.id`, the field `value` belongs to the result of the call, and not to its items.
-    return owner if all(_has_field(each, field.key) for each in items) else None
+    return owner if all(_has_field(each, path.key) for each in items) else None
 
 
 def _has_field(item: Any, name: str) -> bool:
@@ -417,8 +497,8 @@ def _with_name_for(subject: Expr, part: Any) -> Any:
     # What was fetched from the system is found again by its identity.
     if isinstance(part, NamedValue | AsyncExpr | Comprehension) or not is_dataclass(part):
         return part
-    inner = {each.name: _with_name_for(subject, getattr(part, each.name)) for each in fields(part)}
-    return replace(part, **inner)
+    names = (each.name for each in fields(part) if each.init)
+    return replace(part, **{name: _with_name_for(subject, getattr(part, name)) for name in names})
 
 
 class ItemTest(Call):

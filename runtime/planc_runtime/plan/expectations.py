@@ -30,6 +30,8 @@ from planc_vocabulary.measures import MEASURES_BY_LABEL
 
 WORKLOADS = "workloads of the runs"
 """The hidden name under which a scope holds the workloads, with the settings of each `run`."""
+COLLECTORS = "collectors of requests"
+"""The hidden name under which a scope holds the `RequestCollector` of each workload."""
 LINE_WINDOW = "window of the line"
 """The hidden name under which a scope holds the window for the measures that have none."""
 
@@ -93,11 +95,12 @@ class RequestsOf(Expr):
     workload: Workload
 
     def value(self, scope: Scope) -> Any:
-        from planc_runtime.plan.sent_requests import SentRequests
+        from planc_runtime.plan.sent_requests import RequestCollector
 
         scope.system().require_declared_load()
-        runs, history = scope.names[WORKLOADS], scope.names["history"]
-        return SentRequests.of(self.workload.name, runs, history.operations)
+        name, runs, history = self.workload.name, scope.names[WORKLOADS], scope.names["history"]
+        collector = scope.names[COLLECTORS].setdefault(name, RequestCollector(name))
+        return collector.requests(runs, history.operations)
 
     def describe(self) -> str:
         return f"{self.workload.name}.requests"

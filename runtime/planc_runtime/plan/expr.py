@@ -169,7 +169,13 @@ class Expr:
 
 def value_of(thing: Any, scope: Scope) -> Any:
     """Evaluate an expression. Any other object is returned unchanged."""
-    return thing.value(scope) if isinstance(thing, Expr) else thing
+    if not isinstance(thing, Expr):
+        return thing
+    if scope.invariants is None or (kept := scope.invariants.get(id(thing))) is None:
+        return thing.value(scope)
+    if not kept:
+        kept.append(thing.value(scope))
+    return kept[0]
 
 
 def cell_texts_of(thing: Any, scope: Scope) -> Any:
@@ -400,7 +406,7 @@ class Field(Expr):
             return _of_result(
                 owner, key, partial(_part_in_flow, owner, key, response, scope), scope
             )
-        found = owner.value(scope)
+        found = value_of(owner, scope)
         try:
             return value_of(field_of(found, key), scope)
         except Missing as missing:
@@ -517,6 +523,7 @@ BINARY: Mapping[str, Callable[[Any, Any], Any]] = {
     "**": _power,
 }
 _STRICT_BINARY = {**BINARY, **STRICT}
+_SEARCHES = frozenset({"in", "contains", "matches"})
 _BINDINGS = {
     **dict.fromkeys(("+", "-"), Binding.SUM),
     **dict.fromkeys(("*", "/", "//", "%"), Binding.PRODUCT),
@@ -538,6 +545,16 @@ def _of_only_node(symbol: str, left: Any, right: Any) -> tuple[Any, Any]:
     )
 
 
+class GrowingText:
+    """The base of an expression whose text can be searched without reading all of it."""
+
+    __slots__ = ()
+
+    def search(self, search: Binary, part: Any, scope: Scope) -> Any:
+        """Return the value of a search for `part` in this expression."""
+        raise NotImplementedError
+
+
 @dataclass(frozen=True, eq=False, slots=True)
 class Binary(Expr):
     """A binary operator applied to two operands."""
@@ -547,7 +564,15 @@ class Binary(Expr):
     right: Any
 
     def value(self, scope: Scope) -> Any:
-        left, right = value_of(self.left, scope), value_of(self.right, scope)
+        if self.symbol in _SEARCHES:
+            whole, part = (
+                (self.right, self.left) if self.symbol == "in" else (self.left, self.right)
+            )
+            if isinstance(whole, GrowingText):
+                return whole.search(self, part, scope)
+        return self.applied(value_of(self.left, scope), value_of(self.right, scope), scope)
+
+    def applied(self, left: Any, right: Any, scope: Scope) -> Any:
         if isinstance(left, Each) or isinstance(right, Each):
             left, right = _of_only_node(self.symbol, left, right)
         try:

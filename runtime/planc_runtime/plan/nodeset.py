@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 from planc_runtime.interfaces.node import NodeFiles, NodeLog, Placement
 from planc_runtime.interfaces.sql_row import Row
 from planc_runtime.plan.scope import Missing, NoColumn, NodeDown, NotNodes
 from planc_vocabulary.port_selection import ADDRESS_FIELDS
+
+if TYPE_CHECKING:
+    from planc_runtime.plan.log_text import LogText
 
 
 class NodeView(Protocol):
@@ -41,6 +44,8 @@ class NodeView(Protocol):
     def placement(self) -> Placement: ...
     @property
     def log(self) -> NodeLog: ...
+    @property
+    def log_text(self) -> LogText: ...
     @property
     def files(self) -> NodeFiles: ...
     @property
@@ -83,6 +88,10 @@ class Records(list[Any]):
     """A list that is known to hold records, so that even `or none` finds their fields in it."""
 
 
+class Requests(Records):
+    """The requests that a mock or a workload has so far. The next list begins as this one does."""
+
+
 class TestedName(str):
     """The name of a field whose presence is tested. Only a real field counts as present.
 
@@ -123,7 +132,7 @@ class NodeSet:
         return _operand(other) + self
 
     def __sub__(self, other: Any) -> NodeSet:
-        removed = _operand(other).nodes
+        removed = set(_operand(other))
         return NodeSet(tuple(node for node in self.nodes if node not in removed))
 
     def __rsub__(self, other: Any) -> NodeSet:

@@ -13,6 +13,8 @@ if TYPE_CHECKING:
 
 COOKIE_JAR = "cookie jar"
 """The name under which a request's scope holds the cookies. No plan can write this name."""
+RECENT_INDEXES: dict[Any, Any] = {}
+"""The indexes of the long lists that the running scenario has searched last. See `list_index`."""
 
 
 def response_name(name: str) -> str:
@@ -187,6 +189,8 @@ class Scope:
     """Receives a warning about a condition, perhaps many times."""
     omits_down_nodes: bool = False
     """True if `all` and `any` are only about the nodes that run."""
+    invariants: Mapping[int, list[Any]] | None = None
+    """In a comprehension, a place for the value of each part that all rounds share, by its `id`."""
 
     def with_names(self, **names: Any) -> Scope:
         """Return a scope with additional names and no prefetched values."""

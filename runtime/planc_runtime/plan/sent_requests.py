@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from copy import copy
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -12,6 +13,7 @@ from planc_runtime.history.operation_kinds import FLOW, kind_of
 from planc_runtime.plan.builtin_functions import reads_cookie
 from planc_runtime.plan.compound_expr import deep_value
 from planc_runtime.plan.entities import Client, Workload
+from planc_runtime.plan.nodeset import Requests
 from planc_runtime.plan.requests import NOTHING, Http
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.written_cells import inserted_text
@@ -20,35 +22,23 @@ _SENT_FIELDS = {"method": "method", "path": "path", "query": "path", "json": "js
 """The part of a declared request from which each field is computed."""
 
 
-class SentRequests(Sequence[Any], list[Any]):  # type: ignore[misc, metaclass]
+class SentRequests(Sequence[Any], Requests):  # type: ignore[misc, metaclass]
     """It is a `list` for the functions of the language, but stores no items of its own."""
 
     is_lazy = True
 
     def __init__(self, client: Client | None, operations: Sequence[Operation]) -> None:
         self._client = client
-        self._operations = operations
-
-    @classmethod
-    def of(
-        cls, name: str, runs: Sequence[Workload], operations: Sequence[Operation]
-    ) -> SentRequests:
-        """A flow is no request, but each of its calls is one.
-
-        The history does not say which client has sent a request, if the runs had different ones.
-        """
-        clients = {each.client for each in runs if each.name == name}
-        own = [o for o in operations if o.workload == name and kind_of(o) != FLOW]
-        return cls(clients.pop() if len(clients) == 1 else None, own)
+        self.operations = operations
 
     def __len__(self) -> int:
-        return len(self._operations)
+        return len(self.operations)
 
     def __iter__(self) -> Iterator[Any]:
-        return (_Record(self._client, each) for each in self._operations)
+        return (_Record(self._client, each) for each in self.operations)
 
     def __getitem__(self, index: Any) -> Any:
-        found = self._operations[index]
+        found = self.operations[index]
         if isinstance(index, slice):
             return SentRequests(self._client, found)
         return _Record(self._client, found)
@@ -66,6 +56,37 @@ class SentRequests(Sequence[Any], list[Any]):  # type: ignore[misc, metaclass]
 
     def __repr__(self) -> str:
         return f"a list of {len(self):,} requests"
+
+
+class RequestCollector:
+    """Collector of a workload's requests, which goes through each part of the history once."""
+
+    def __init__(self, workload: str) -> None:
+        self._workload = workload
+        self._seen = 0
+        self._last_seen: Operation | None = None
+        self._own: list[Operation] = []
+        self._in_flight: dict[int, Operation] = {}
+        """The originals by their position. A value of the plan never changes, so it has copies."""
+
+    def requests(self, runs: Sequence[Workload], history: Sequence[Operation]) -> SentRequests:
+        """A flow is no request, but each of its calls is one.
+
+        The history does not say which client has sent a request, if the runs had different ones.
+        """
+        # The operations of other processes are merged into the history by their times.
+        if self._seen and history[self._seen - 1] is not self._last_seen:
+            self._seen, self._own, self._in_flight = 0, [], {}
+        for position in [at for at, each in self._in_flight.items() if each.ended >= 0]:
+            self._own[position] = self._in_flight.pop(position)
+        for each in history[self._seen :]:
+            if each.workload == self._workload and kind_of(each) != FLOW:
+                if each.ended < 0:
+                    self._in_flight[len(self._own)] = each
+                self._own.append(copy(each) if each.ended < 0 else each)
+        self._seen, self._last_seen = len(history), history[-1] if history else None
+        clients = {each.client for each in runs if each.name == self._workload}
+        return SentRequests(clients.pop() if len(clients) == 1 else None, list(self._own))
 
 
 class _Record(dict[str, Any]):

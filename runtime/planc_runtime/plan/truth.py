@@ -15,6 +15,10 @@ LIST_CONDITIONS = (*QUANTIFIERS, "same")
 """The functions that turn a list into a condition."""
 
 
+class Truths(Each):
+    """A list that is known to hold only true and false."""
+
+
 def is_true(condition: Any, scope: Scope) -> bool:
     """Evaluate a condition. Raises Missing, or WrongType if its value is no condition."""
     value = value_of(condition, scope)
@@ -76,6 +80,8 @@ def checked_list(function: str, argument: Any, value: Any, scope: Scope) -> Any:
             f"`{function}` needs a list, but `{describe(argument)}` is {with_type(value)}"
         )
     if function not in QUANTIFIERS or not isinstance(value, list | tuple | NodeSet):
+        return value
+    if isinstance(value, Truths):
         return value
     subject = f"an item of `{describe(argument)}`"
     items = value.one_by_one() if isinstance(value, NodeSet) else value

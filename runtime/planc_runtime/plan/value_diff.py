@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import json
-import re
 import unicodedata
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping, Sequence, Set
@@ -21,6 +20,7 @@ from planc_runtime.plan.comparisons import STRICT, NodeTexts
 from planc_runtime.plan.compound_expr import Both, Call, Negate
 from planc_runtime.plan.expr import Binary, Expr, Field, Var, describe, value_of
 from planc_runtime.plan.nodeset import Each, NodeSet
+from planc_runtime.plan.patterns import python_pattern
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.value_formatting import as_text, show
 from planc_runtime.results.known_secrets import SECRETS
@@ -32,18 +32,23 @@ _MAX_LISTED = 5
 """Maximum number of listed elements that only one side has."""
 _CONTEXT_CHARS = 10
 """Number of characters of a string that are shown before its first difference."""
+_MASKED_CHARS = 16_384
+"""Number of characters on each side of a match in which a secret that it touches must lie."""
 _ABSENT = object()
 
 
-def evidence_lines(condition: Expr, scope: Scope) -> Iterator[str]:
-    """Yield the values of a condition's operands. For long values, yield only their difference."""
+def evidence_lines(condition: Expr, scope: Scope, *, is_pass: bool = False) -> Iterator[str]:
+    """Yield the values of a condition's operands. For long values, yield only their difference.
+
+    A pass needs no difference, so the size of its values costs no time.
+    """
     if isinstance(condition, Both | Negate):
         for part in condition.parts():
-            yield from evidence_lines(part, scope)
+            yield from evidence_lines(part, scope, is_pass=is_pass)
         return
     lines, summary = list(condition.witness(scope)), None
     is_long = any(len(line) > _SHORT for line in lines)
-    # This runs at each poll of a condition, and short plain lines show any difference.
+    # Short plain lines show any difference.
     if is_long or any("  " in line or not line.isascii() for line in lines):
         with contextlib.suppress(Missing):
             match condition:
@@ -51,9 +56,9 @@ def evidence_lines(condition: Expr, scope: Scope) -> Iterator[str]:
                     match := _match_in_text(condition, scope)
                 ):
                     summary = match
-                case Binary(symbol=symbol) if symbol in STRICT:
+                case Binary(symbol=symbol) if symbol in STRICT and not is_pass:
                     summary = _diff_operands(condition, scope, is_long=is_long)
-                case Call(name="same", arguments=(listed,)):
+                case Call(name="same", arguments=(listed,)) if not is_pass:
                     summary = _diff_list(listed, scope, is_long=is_long)
     yield from [summary] if summary else lines
 
@@ -79,20 +84,23 @@ def _match_in_text(search: Binary, scope: Scope) -> str:
     text = texts[0] if isinstance(texts, NodeTexts) and texts else texts
     if not (isinstance(text, str) and isinstance(wanted, str) and _any_long(text)):
         return ""
-    pattern = wanted if search.symbol == "matches" else re.escape(wanted)
-    try:
-        if not re.search(pattern, text):
-            return ""
-    except re.error:
+
+    def position_in(some: str) -> int | None:
+        if search.symbol == "matches":
+            return python_pattern(wanted).find(some)
+        return some.index(wanted) if wanted in some else None
+
+    if (found := position_in(text)) is None:
         return ""
     # The rest of a secret could no longer be recognized after the cut.
-    masked: str = SECRETS.redactor().data(text)
-    if (found := re.search(pattern, masked)) is None:
+    skipped = text.rfind("\n", 0, max(0, found - _MASKED_CHARS)) + 1
+    masked: str = SECRETS.redactor().data(text[skipped : found + _MASKED_CHARS])
+    if (found := position_in(masked)) is None:
         return ""
-    begin = masked.rfind("\n", 0, found.start()) + 1
-    start = max(begin, found.start() - _SHORT)
+    begin = masked.rfind("\n", 0, found) + 1
+    start = max(begin, found - _SHORT)
     line = ("…" if start > begin else "") + masked[start:].partition("\n")[0]
-    number = masked.count("\n", 0, begin) + 1
+    number = text.count("\n", 0, skipped) + masked.count("\n", 0, begin) + 1
     name = describe(whole) if text is texts else f"{describe(whole)}[0]"
     return f"line {number:,} of {name} was {show(line)}"
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from decimal import Decimal
 from numbers import Number
 from typing import Any, SupportsFloat
@@ -60,19 +61,32 @@ def show(value: Any) -> str:
         case NodeSet():
             text = ", ".join(value.display_names) or "no node"
         case str():
-            text = json_text(value, ensure_ascii=False)
+            text = json_text(value[: _LONGEST + 1], ensure_ascii=False)
         case float():
             text = number_text(value)
-        case Each():
-            text = _as_json(value)
         case list() if is_lazy(value):
             text = repr(value)
+        case list() | tuple() | dict():
+            text = _as_json(_start_of(value, iter(range(_LONGEST + 1))))
         case Number() if not isinstance(value, int | Decimal):
             text = str(value)
         case _:
             text = as_text(value)
     text = _visible(text[: _LONGEST + 1]) if isinstance(value, str | list | tuple | dict) else text
     return shorten(text, _LONGEST)
+
+
+def _start_of(value: Any, room: Iterator[int]) -> Any:
+    """Cut a value after as many items as `room` has. Each takes a character or more to show."""
+    match value:
+        case str():
+            return value[: _LONGEST + 1]
+        case list() | tuple():
+            return [_start_of(each, room) for each, _ in zip(value, room, strict=False)]
+        case dict():
+            fields = zip(value.items(), room, strict=False)
+            return {name: _start_of(each, room) for (name, each), _ in fields}
+    return value
 
 
 def _visible(text: str) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import Any, NamedTuple
 
 from planc_runtime.engine.monitor.assumed_roles_view import HypotheticalView
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -13,7 +13,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.exchange import Exchange, Quote, examples_of
-from planc_runtime.plan.builtin_functions import CountBy, StatusOf
+from planc_runtime.plan.builtin_functions import CountBy, LogOf, StatusOf
 from planc_runtime.plan.call_conditions import CallCondition, CallOutcome
 from planc_runtime.plan.call_results import quotes_in
 from planc_runtime.plan.compound_expr import Both, Call, Either, Negate
@@ -104,7 +104,7 @@ class Sample:
 
 _PLAIN = (
     FilteredNodes, Binary, Both, Call, Cluster, CountBy, Either, Field, InRole, NamedValue,
-    Negate, OneNode, StatusOf, Leader, AsNodes,
+    Negate, OneNode, StatusOf, Leader, AsNodes, LogOf,
 )  # fmt: skip
 
 
@@ -118,19 +118,31 @@ def is_plain(condition: Any) -> bool:
     return usual and all(map(is_plain, condition.parts()))
 
 
+class Quiet(NamedTuple):
+    """The result for which nobody will ask why, so that a sample with it needs no evidence.
+
+    This saves much time, because conditions are evaluated a hundred times a second.
+    """
+
+    result: bool
+    is_plain: bool = False
+    shows_values: bool = False
+    """Whether such a sample still has the values of the operands, as a passing `expect` does."""
+
+    @classmethod
+    def of(cls, condition: Any, result: bool) -> Quiet:
+        return cls(result, is_plain(condition))
+
+
 async def sample_condition(
     condition: Any,
     context: EvalContext,
     observations: Observations,
     since: float,
-    quiet: bool | None = None,
+    quiet: Quiet | None = None,
 ) -> Sample:
-    """Evaluate a condition against the current observations.
-
-    If a plain condition evaluates to `quiet`, the observed values are not collected. This saves
-    time, because conditions are evaluated a hundred times a second.
-    """
-    if quiet is not None:
+    """Evaluate a condition against the current observations."""
+    if quiet is not None and quiet.is_plain:
         view = HypotheticalView(context.view)
         scope = Scope(
             context.hidden_names,
@@ -141,13 +153,13 @@ async def sample_condition(
         )
         found, _ = _evaluated(condition, scope)
         roles = tuple(view.asked)
-        if found is quiet and _is_certain(condition, scope, view, found):
+        if found is quiet.result and _is_certain(condition, scope, view, found):
             return Sample(found, roles=roles)
     view = HypotheticalView(context.view)
     scope = _scope(context, view, since)
     if isinstance(condition, Expr):
         await prefetch(condition, scope)
-    sample = _sample(condition, scope, view, observations)
+    sample = _sample(condition, scope, view, observations, quiet)
     if sample.mistake is not None:
         raise CannotRun(sample.mistake.as_error_of_plan, help=sample.mistake.help)
     quotes = quotes_in(condition, scope)
@@ -158,7 +170,11 @@ async def sample_condition(
 
 
 def sample_without_requests(
-    condition: Any, context: EvalContext, observations: Observations, since: float
+    condition: Any,
+    context: EvalContext,
+    observations: Observations,
+    since: float,
+    quiet: Quiet | None = None,
 ) -> Sample:
     """Evaluate a condition at once. It is undecided if it depends on a value that needs a request.
 
@@ -170,7 +186,7 @@ def sample_without_requests(
     for part in reversed(fetched):
         unread = StatusUnavailable(f"{part.describe()} was not read", responded_before=False)
         scope.readings[id(part)] = False if _asks_if_down_node_is_ready(part, scope) else unread
-    return _sample(condition, scope, view, observations)
+    return _sample(condition, scope, view, observations, quiet)
 
 
 def _scope(context: EvalContext, view: HypotheticalView, since: float) -> Scope:
@@ -187,13 +203,26 @@ def _asks_if_down_node_is_ready(part: AsyncExpr, scope: Scope) -> bool:
 
 
 def _sample(
-    condition: Any, scope: Scope, view: HypotheticalView, observations: Observations
+    condition: Any,
+    scope: Scope,
+    view: HypotheticalView,
+    observations: Observations,
+    quiet: Quiet | None,
 ) -> Sample:
     found, missing = _evaluated(condition, scope)
+    roles = tuple(view.asked)
+    if (
+        quiet is not None
+        and found is quiet.result
+        and not any(isinstance(each, StatusUnavailable) for each in scope.replaced)
+        and _is_certain(condition, scope, view, found)
+    ):
+        seen = _seen(condition, scope, is_pass=True, has_value=True) if quiet.shows_values else ()
+        return Sample(found, seen, roles=roles)
     sample = _with_evidence(condition, scope, view, observations, found, missing)
     if not isinstance(missing, NodeDown) or scope.omits_down_nodes:
         return sample
-    others = _sample(condition, replace(scope, omits_down_nodes=True), view, observations)
+    others = _sample(condition, replace(scope, omits_down_nodes=True), view, observations, quiet)
     return replace(sample, down=missing.nodes, without_down_nodes=others)
 
 
@@ -206,8 +235,7 @@ def _with_evidence(
     missing: Missing | None,
 ) -> Sample:
     roles = tuple(view.asked)
-    seen = [*_observed_values(condition, scope), *_forced_stops(condition, scope)]
-    seen += _left_out_nodes(condition, scope) if missing is None else ()
+    seen = _seen(condition, scope, has_value=missing is None)
     if isinstance(missing, WrongItems):
         return Sample(None, seen, roles=roles, mistake=missing)
     if isinstance(missing, Incomparable):
@@ -251,13 +279,18 @@ def _evaluated(condition: Any, scope: Scope) -> tuple[bool | None, Missing | Non
         return None, missing
 
 
-def _observed_values(condition: Any, scope: Scope) -> list[str]:
+def _seen(condition: Any, scope: Scope, *, is_pass: bool = False, has_value: bool) -> list[str]:
+    seen = [*_observed_values(condition, scope, is_pass=is_pass), *_forced_stops(condition, scope)]
+    return [*seen, *_left_out_nodes(condition, scope)] if has_value else seen
+
+
+def _observed_values(condition: Any, scope: Scope, *, is_pass: bool) -> list[str]:
     from planc_runtime.plan.value_diff import evidence_lines
 
     if not isinstance(condition, Expr):
         return [f"the condition is {show(condition)}"]
     try:
-        return list(dict.fromkeys(evidence_lines(condition, scope)))
+        return list(dict.fromkeys(evidence_lines(condition, scope, is_pass=is_pass)))
     except Missing as missing:
         return [missing.message]
 

@@ -7,6 +7,7 @@ import contextlib
 import math
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
+from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
@@ -50,6 +51,7 @@ from planc_vocabulary.port_selection import port_number, url_scheme
 
 if TYPE_CHECKING:
     from planc_runtime.interfaces.setups import Reuse
+    from planc_runtime.plan.log_text import LogText
 
 _KILLED = -9
 """The exit status after SIGKILL."""
@@ -213,6 +215,12 @@ class ClusterNode:
     @property
     def log(self) -> NodeLog:
         return self.node.log
+
+    @cached_property
+    def log_text(self) -> LogText:
+        from planc_runtime.plan.log_text import LogText
+
+        return LogText()
 
     @property
     def files(self) -> NodeFiles:

@@ -48,7 +48,7 @@ from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.plan.entities import Forwarding, Mock, MockReply, MockRoute
 from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.nodeset import Records
+from planc_runtime.plan.nodeset import Requests
 from planc_runtime.plan.scope import Missing, Scope
 from planc_vocabulary.route_paths import parameters_in
 
@@ -91,6 +91,8 @@ class MockServer:
         self.before_answer: Callable[[Mapping[str, Any]], Awaitable[None]] | None = None
         """It is awaited after each request has been recorded, so that it can delay the answer."""
         self._refused: dict[int, Mapping[str, Any]] = {}
+        self._unanswered: dict[int, dict[str, Any]] = {}
+        """A copy of each request that may still get its answer, by the `id` of the request."""
 
     def field(self, name: str) -> Any:
         """Return a field of the mock: its address, `requests` or `name`."""
@@ -106,10 +108,16 @@ class MockServer:
             case "url":
                 return f"http://{self.address}:{self.port}"
             case "requests":
-                return Records(self.requests)
+                return self._requests_now()
             case "name":
                 return self._mock.name
         raise Missing(f"a mock has no {name!r}")
+
+    def _requests_now(self) -> Requests:
+        """A value of the plan never changes, so it gets copies of the requests that will."""
+        if not self._unanswered:
+            return Requests(self.requests)
+        return Requests(map(self._unanswered.get, map(id, self.requests), self.requests))
 
     @property
     def name(self) -> str:
@@ -233,6 +241,15 @@ class MockServer:
             body = {name: spilled(request[name]) for name in ("text", "json")}
             request = SpilledRecord(request | body)
         self.requests.append(request)
+        self._unanswered[id(request)] = dict(request)
+        try:
+            return await self._respond(request, connection, writer)
+        finally:
+            self._unanswered.pop(id(request), None)
+
+    async def _respond(
+        self, request: dict[str, Any], connection: MockConnection, writer: asyncio.StreamWriter
+    ) -> bool:
         if connection.body_problem:
             self._remark(f"has not decoded a request: {connection.body_problem}")
         if self.before_answer is not None:
@@ -274,6 +291,7 @@ class MockServer:
         outcome = "unknown" if status >= 500 or not is_whole else "ok" if status < 400 else "fail"
         latency = self._context.now() - request["at"]
         request |= {"code": status, "status": status, "outcome": outcome, "latency": latency}
+        self._unanswered.pop(id(request), None)
 
     def _record_status(self, request: Mapping[str, Any], status: int) -> None:
         if status >= 400:

@@ -16,7 +16,7 @@ from typing import Any
 from planc_runtime.engine.state.cluster_view import ClusterView, Reader
 from planc_runtime.history.history import History
 from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.expectations import WORKLOADS
+from planc_runtime.plan.expectations import COLLECTORS, WORKLOADS
 from planc_runtime.plan.expr import AsyncExpr, Expr, subexpressions
 from planc_runtime.plan.nodeset import NodeView
 from planc_runtime.plan.scope import LazyRandom, Scope
@@ -51,10 +51,11 @@ class EvalContext:
     """See `Observer.refresh`. It is None in the contexts that the observer itself uses."""
     executions: Counter[Hashable] = field(default_factory=Counter)
     """How often each line has run."""
+    collectors: dict[str, Any] = field(default_factory=dict)
 
     @property
     def hidden_names(self) -> dict[str, Any]:
-        return {"history": self.history, WORKLOADS: self.workloads}
+        return {"history": self.history, WORKLOADS: self.workloads, COLLECTORS: self.collectors}
 
     @contextmanager
     def executing(self, line: Hashable) -> Iterator[None]:

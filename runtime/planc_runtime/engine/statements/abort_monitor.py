@@ -8,7 +8,7 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.engine.monitor.condition_sampler import Sample, sample_condition
+from planc_runtime.engine.monitor.condition_sampler import Quiet, Sample, sample_condition
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
@@ -131,8 +131,9 @@ class AbortMonitor:
         if isinstance(condition, CallCondition):
             return await conditions.sample_call(condition, self.context.now())
         if not watch.is_measure:
+            quiet = Quiet.of(condition, False)
             return await sample_condition(
-                condition, self.context, conditions.observations, watch.since
+                condition, self.context, conditions.observations, watch.since, quiet
             )
         try:
             from planc_runtime.checkers.measures.interval_comparison import Bounds, decide

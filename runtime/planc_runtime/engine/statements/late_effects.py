@@ -17,6 +17,7 @@ from typing import Any, NamedTuple
 from planc_runtime.engine.clients.sent_operations import is_read
 from planc_runtime.engine.judge.conditions import judge_condition
 from planc_runtime.engine.monitor.condition_sampler import (
+    Quiet,
     Sample,
     is_plain,
     sample_condition,
@@ -190,7 +191,7 @@ class _Watch(NamedTuple):
         conditions, condition = self.conditions, self.condition
         if isinstance(condition, CallCondition):
             return await conditions.sample_call(condition, self.began)
-        quiet = True if is_plain(condition) else None
+        quiet = Quiet.of(condition, True)
         context, observations = conditions.context, conditions.observations
         return await sample_condition(condition, context, observations, self.began, quiet)
 

@@ -36,6 +36,7 @@ from planc_runtime.engine.wiring.startup import build_launcher, build_startup
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.faults.injector import FaultInjector
 from planc_runtime.interfaces.targets import InjectsThroughHooks
+from planc_runtime.plan.scope import RECENT_INDEXES
 from planc_runtime.plan.variables import CHOICES
 
 if TYPE_CHECKING:
@@ -97,6 +98,7 @@ def build_statements(
     guard = _guard(run, checks, aborts) if recorder.notes.is_running_system else None
     taker = ValueTaker(context, recorder.pending, starting)
     CHOICES.set({})
+    RECENT_INDEXES.clear()
     flow = ControlFlow(config, context, recorder, conditions, steps, aborts, taker)
     injectors = _injectors(run, monitoring, requests, evidence, guard, flow, startup.upgrader)
     launcher = build_launcher(run, monitoring, requests, startup, injectors)
