@@ -120,6 +120,12 @@ CONSTANT_SIZE = Limit("the size of the value", 2**24,
                       "build large data in Python, or use `values size`")
 VALUE_DEPTH = Limit("the depth of the value", 200, "`set`: lists and records inside each other",
                     "to append to a list, write `set xs = xs + [x]`")
+USE_CHAIN = Limit("the length of the chain of libraries", 100,
+                  "`use`: libraries of which each uses the next",
+                  "use the libraries side by side in one file")
+DECLARATION_CHAIN = Limit("the length of the chain of declarations", 50,
+                          "`let`, `steps` and other declarations, each of which needs the next",
+                          "write some of them in place of their names")
 DIGITS = Limit("the number of digits", 4_000, "`set`, `**`: a whole number",
                "calculate with such numbers in Python")
 PATTERN_TIME = Limit("the time of one search for a pattern", 10,

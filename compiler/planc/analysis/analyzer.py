@@ -12,6 +12,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from planc import model as m
+from planc.analysis import constant_folding
 from planc.analysis.allowance_checks import check_allowances
 from planc.analysis.changing_values import (
     check_early_value,
@@ -81,6 +82,8 @@ class Analyzer:
         """The files whose declarations have been checked against the limits."""
         self.unused_values: set[Span] = set()
         """The values of parameters that have been reported, perhaps for another plan."""
+        self.chains: dict[str, int] = {}
+        """The length of the longest chain of `let`s, `steps` and faults that starts at each key."""
 
     def plan(self, path: str) -> m.Plan | None:
         """Analyse the plan at `path` and its libraries. Return None if the file is not a plan."""
@@ -257,7 +260,7 @@ class Analyzer:
         resolver, node = self.resolver, symbol.node
         match node:
             case n.Let():
-                return self.let(symbol, node)
+                return self.unless_too_deep(symbol, self.let(symbol, node))
             case n.Service():
                 return service(resolver, symbol)
             case n.Cluster():
@@ -268,13 +271,25 @@ class Analyzer:
             case n.Workload():
                 return workload(resolver, symbol)
             case n.FaultDeclaration():
-                return self.fault(symbol, node)
+                return self.unless_too_deep(symbol, self.fault(symbol, node))
             case n.Mock():
                 return mock(resolver, symbol)
             case n.Machine():
                 return machine(resolver, symbol)
             case n.Schedule():
                 return schedule(resolver, symbol, node)
+
+    def unless_too_deep(
+        self, symbol: Symbol, model: m.Let | m.FaultDeclaration | None
+    ) -> m.Declaration | None:
+        """Later passes expand these declarations where they are used. A constant ends a chain."""
+        if isinstance(model, m.Let) and constant_folding.known(model.value):
+            return model
+        length = 1 + max((self.chains.get(key, 0) for key in m.references(model)), default=0)
+        if not symbol.allows_chain(length):
+            return None
+        self.chains[symbol.key] = length
+        return model
 
     def let(self, symbol: Symbol, node: n.Let) -> m.Let | None:
         if isinstance(node.value, n.ClientCall | n.HttpCall | n.ExecCall | n.PythonCall):

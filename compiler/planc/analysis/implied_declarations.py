@@ -131,7 +131,7 @@ def _possible_ports(client: Symbol) -> list[str]:
     groups = [list(each.values()) for each in _candidates(client.name, file)]
     if not any(groups):
         # The clusters are in scenarios, or in the plans that use this library.
-        groups = [[each for each in file.visible() if each.kind == "service"]]
+        groups = [file.visible("service")]
     for group in groups:
         if ports := list(dict.fromkeys(port for each in group for port in ports_of(each))):
             return [HTTP_PORT] if HTTP_PORT in ports else ports

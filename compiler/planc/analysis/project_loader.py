@@ -13,6 +13,7 @@ from planc.cache import Inputs
 from planc.diagnostics import Diagnostic
 from planc.syntax import nodes as n
 from planc_host import optional_parts
+from planc_vocabulary.limits import USE_CHAIN
 
 Read = Callable[[str], tuple[n.File, list[Diagnostic]]]
 """A function that parses the file at a path relative to the project root."""
@@ -41,6 +42,8 @@ class SourceTree:
     """The paths that affect resolution: missing files that would be used if they existed, and
     symbolic links to used files.
     """
+    chain: int = 0
+    """The most `use` lines that lead from this file to a library."""
 
     def reach(self) -> list[SourceTree]:
         """Return this file and its transitive dependencies, in order of first use."""
@@ -126,6 +129,9 @@ class Project:
             )
         elif found.path in self._open:
             self._cycle(file, node, found)
+        elif len(self._open) > USE_CHAIN.most or self.load(found.path).chain >= USE_CHAIN.most:
+            message = f"this `use` is in a chain of more than {USE_CHAIN.most} libraries"
+            self._reject(file, node, PathError("limit-exceeded", message, USE_CHAIN.fix))
         else:
             seen[found.path] = node
             self._add(file, node, self.load(found.path))
@@ -158,3 +164,4 @@ class Project:
         if header is None:
             file.incomplete = True
         file.uses.append(ResolvedUse(node, library))
+        file.chain = max(file.chain, library.chain + 1)

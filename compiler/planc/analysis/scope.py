@@ -43,6 +43,8 @@ class Local:
     """The size of its value in characters and items, with all names expanded."""
     value: m.Expression | None = None
     """The expression that it stands for, unless `set` can change it."""
+    chain: int = 0
+    """The most local names that a check passes when it follows `value`."""
     is_http_status: bool = False
     """Whether it is the status of an HTTP response, and both of its names are visible."""
     is_http_response: bool = False

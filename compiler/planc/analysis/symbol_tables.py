@@ -16,6 +16,7 @@ from planc.analysis.used_stack import UsedStack
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_host.bundled_libraries import is_bundled
+from planc_vocabulary.limits import DECLARATION_CHAIN
 
 Declared = (
     n.Let
@@ -45,8 +46,6 @@ SHARING_KINDS = ("cluster", "client", "workload", "service")
 """The kinds that can have the same name, in the order in which an expression prefers them."""
 STAND_INS = {"cluster": "service", "workload": "client"}
 """The kinds that have a default, each with the kind that implies it."""
-
-MAX_DEPTH = 50
 
 OWN_NODES_HELP = (
     "in a service's command, variables and files, `{first.ip}` is the address of its cluster's "
@@ -151,7 +150,7 @@ class Symbol:
                 label=f"this {self.kind} is part of a cycle",
                 help=OWN_NODES_HELP if self.kind in ("service", "cluster") else "",
             )
-        if self._state == "new" and self._check_depth():
+        if self._state == "new" and self.allows_chain(self.problems.open_declarations + 1):
             self._state = "busy"
             self.problems.open_declarations += 1
             try:
@@ -161,17 +160,19 @@ class Symbol:
             self._state = "done"
         return self._model
 
-    def _check_depth(self) -> bool:
-        """Check the depth of the chain of declarations, and return whether it is allowed."""
-        if self.problems.open_declarations < MAX_DEPTH:
-            return True
-        self.problems.report(
-            "nested-too-deeply",
-            self.span,
-            f"a chain of more than {MAX_DEPTH} declarations leads to `{self.name}`",
-            help="declare things before they are used",
-        )
-        return False
+    def allows_chain(self, length: int) -> bool:
+        """Report a chain of declarations that is so long that recursive passes would overflow."""
+        if length > DECLARATION_CHAIN.most:
+            message = (
+                f"`{self.name}` is in a chain of more than {DECLARATION_CHAIN.most} declarations"
+            )
+            self.problems.report(
+                "nested-too-deeply", self.span, message, help=DECLARATION_CHAIN.fix
+            )
+        return length <= DECLARATION_CHAIN.most
+
+
+_Namespaces = dict[tuple[str, str], Symbol]
 
 
 @dataclass(eq=False)
@@ -196,6 +197,8 @@ class FileSymbols:
     """The keys of the services that a cluster of this file or of its libraries runs."""
     suffix: str = ""
     """The end of each key, if this is one of a plan's configurations."""
+    _sorted: dict[str, tuple[list[Symbol], _Namespaces]] = field(default_factory=dict, init=False)
+    """The results of `_by_namespace`, each with the symbols from which it was made."""
 
     def key_of(self, label: str) -> str:
         return f"{self.path}#{label}{self.suffix}"
@@ -261,18 +264,24 @@ class FileSymbols:
         labels = (name, *(shared_label(name, kind) for kind in SHARING_KINDS))
         return [self.symbols[each] for each in labels if each in self.symbols]
 
-    def visible(self) -> list[Symbol]:
-        """Return the declared symbols that are visible without an alias, the file's own first."""
-        found = own = self._by_namespace()
+    def visible(self, shared_kind: str = "") -> list[Symbol]:
+        """Return the declared symbols that are visible without an alias, the file's own first.
+
+        One of the `SHARING_KINDS` selects only the symbols of that kind.
+        """
+        found = own = self._by_namespace(shared_kind)
         for file in self.used:
-            found = file._by_namespace() | found
+            found = file._by_namespace(shared_kind) | found
         return [self.newest(symbol) for symbol in (own | found).values()]
 
-    def _by_namespace(self) -> dict[tuple[str, str], Symbol]:
-        return {
-            (each.name, each.kind if each.kind in SHARING_KINDS else ""): each
-            for each in self.symbols.values()
-        }
+    def _by_namespace(self, shared_kind: str) -> _Namespaces:
+        """Each call of a plan asks for the clusters, so the result is kept while it is valid."""
+        symbols = list(self.symbols.values())
+        if shared_kind not in self._sorted or self._sorted[shared_kind][0] != symbols:
+            chosen = (each for each in symbols if shared_kind in ("", each.kind))
+            found = {(e.name, e.kind if e.kind in SHARING_KINDS else ""): e for e in chosen}
+            self._sorted[shared_kind] = symbols, found
+        return self._sorted[shared_kind][1]
 
     def all_clusters(self) -> dict[str, Symbol]:
         """Return the declared and the implied clusters, by their names in this file."""
@@ -293,7 +302,8 @@ class FileSymbols:
 
     def of_kind(self, kind: str) -> list[str]:
         """Return the names of all symbols of one kind, qualified with an alias where needed."""
-        found = [symbol.name for symbol in self.visible() if symbol.kind == kind]
+        visible = self.visible(kind if kind in SHARING_KINDS else "")
+        found = [symbol.name for symbol in visible if symbol.kind == kind]
         for alias, library in self.aliases.items():
             inner = (symbol for symbol in library.symbols.values() if symbol.kind == kind)
             found += [f"{alias}.{symbol.name}" for symbol in inner]

@@ -12,6 +12,7 @@ from planc.diagnostics import Edit, Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
+from planc_vocabulary.limits import DECLARATION_CHAIN
 
 _CALLS = (n.ClientCall, n.HttpCall, n.ExecCall, n.PythonCall)
 
@@ -87,7 +88,12 @@ class VariableResolver:
         found = self.resolver.analyse(value, scope)
         size = self.resolver.names.size(found, scope)
         is_range = isinstance(found, m.Interval)
-        local = Local("variable", found.type, name.span, size=size, value=found, is_range=is_range)
+        local = Local("variable", found.type, name.span, size=size, is_range=is_range)
+        # The run takes one value after another, so only the checks must stop following a chain.
+        used = (scope.find(e.name) for e in m.walk(found) if isinstance(e, m.Reference))
+        chain = 1 + max((each.chain for each in used if each), default=0)
+        if chain <= DECLARATION_CHAIN.most:
+            local = replace(local, value=found, chain=chain)
         return m.Bind(span=node.span, name=name.id, value=found), local
 
     def _report_lost_update(self, node: n.Let, scope: Scope) -> None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from planc.source.span import Span
-from planc.syntax.nodes import Broken, Node
+from planc.syntax.nodes import Broken, Chain, Comprehension, Node
 from planc.syntax.tree_builder.base import BuilderBase
 
 _MAX_DEPTH = 100
@@ -40,9 +40,17 @@ def _too_deep(root: Node) -> Node | None:
     while stack:
         value, depth = stack.pop()
         if isinstance(value, Node):
+            depth += _hidden_levels(value)
             if depth > _MAX_DEPTH:
                 return value
             stack.extend((getattr(value, name), depth + 1) for name in value.__slots__)
         elif isinstance(value, tuple) and not isinstance(value, Span):
             stack.extend((child, depth) for child in value)
     return None
+
+
+def _hidden_levels(node: Node) -> int:
+    """Later passes nest the comparisons of `a < b < c`, and the loops of a comprehension."""
+    if isinstance(node, Chain):
+        return len(node.ops) - 1
+    return len(node.loops) - 1 if isinstance(node, Comprehension) else 0
