@@ -98,7 +98,7 @@ class DiagnosticSink:
     ) -> None:
         """Report an unknown word, and suggest the closest match in `known` or `also`."""
         listable = list(known)
-        compared = listable[:_MAX_CANDIDATES] if self.total <= _MAX_WITH_SUGGESTIONS else ()
+        compared = listable[:_MAX_CANDIDATES] if self.gives_suggestions else ()
         candidates = [each for each in (*compared, *also) if each != word]
         suggestion = nearest(word, candidates)
         fix = (Edit(span, suggestion),) if suggestion and span.end - span.start == len(word) else ()
@@ -109,6 +109,11 @@ class DiagnosticSink:
             )
         else:
             self.report(name, span, message, help=help)
+
+    @property
+    def gives_suggestions(self) -> bool:
+        """Each suggestion goes through all names, so only the first errors get one."""
+        return self.total <= _MAX_WITH_SUGGESTIONS
 
     @property
     def total(self) -> int:

@@ -101,6 +101,9 @@ class NameResolver:
         if node.id.rstrip("0123456789") in self.unsure:
             return
         message = f"there is no {what} `{node.id}` here"
+        if not self.problems.gives_suggestions:
+            self.problems.report("unknown-name", node.span, message)
+            return
         if any(node.id in each.concurrent for each in scope.chain()):
             help = "the lines of `together` run at the same time; use the name after the block"
             self.problems.report("unknown-name", node.span, message, help=help)

@@ -8,6 +8,7 @@ parts are reordered.
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import takewhile
 
 
 def nearest(word: str, known: Iterable[str]) -> str | None:
@@ -18,9 +19,12 @@ def nearest(word: str, known: Iterable[str]) -> str | None:
     known = tuple(known)
     limit = 1 if len(word) <= 3 else 2 if len(word) <= 7 else 3
     lowered = word.lower()
+    letters = set(lowered)
     best: tuple[int, int, str] | None = None
     for candidate in sorted(set(known)):
-        if abs(len(candidate) - len(word)) > limit:
+        # Each letter that the candidate lacks takes an edit, and counting those is much faster.
+        least = max(abs(len(candidate) - len(word)), len(letters.difference(candidate.lower())))
+        if least > (best[0] if best else limit):
             continue
         same_prefix = candidate[:2].lower() == lowered[:2]
         found = (distance(lowered, candidate.lower()), -same_prefix, candidate)
@@ -61,6 +65,9 @@ def did_you_mean(word: str, known: Iterable[str]) -> str:
 
 
 def distance(a: str, b: str) -> int:
+    # Numbered names differ only at their ends.
+    shared = sum(takewhile(bool, map(str.__eq__, a, b)))
+    a, b = a[shared:], b[shared:]
     second_previous_row: list[int] = []
     previous_row = list(range(len(b) + 1))
     for i, left in enumerate(a, 1):

@@ -7,6 +7,7 @@ slow links on a node that is not running. Such a plan looks stricter than it is.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator
 
 from planc.diagnostics import Related
@@ -72,13 +73,23 @@ def check(plan: Subject) -> Iterator[Finding]:
 
 
 def _overlapping(faults: list[TimedFault]) -> Iterator[tuple[TimedFault, TimedFault]]:
-    """Yield each fault with every later one that begins before it ends."""
-    active: list[TimedFault] = []
+    """Yield each fault with the later ones that begin before it ends, if their kinds interact."""
+    active: dict[tuple[str, bool], list[TimedFault]] = defaultdict(list)
     for fault in sorted(faults, key=lambda each: (each.block.order, each.start or 0.0)):
-        start = fault.start or 0.0
-        active = [each for each in active if each.block is fault.block and (each.end or 0) > start]
-        yield from ((each, fault) for each in active)
-        active.append(fault)
+        start, name = fault.start or 0.0, fault.injection.name
+        for (earlier, has_length), some in active.items():
+            if _may_cancel(earlier, name, has_length=has_length):
+                some[:] = [e for e in some if e.block is fault.block and (e.end or 0) > start]
+                yield from ((each, fault) for each in some)
+        active[name, fault.length is not None].append(fault)
+
+
+def _may_cancel(first: str, second: str, *, has_length: bool) -> bool:
+    return (
+        (has_length and first in HEALED_BY.get(second, ()))
+        or (first == second and bool(FAULTS[first].negative))
+        or (first in _DOWN and second in _NEED_RUNNING_NODE)
+    )
 
 
 def _cancellation_reason(timeline: StaticTimeline, one: TimedFault, other: TimedFault) -> str:

@@ -7,6 +7,7 @@ from __future__ import annotations
 from bisect import bisect
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
+from functools import cache
 from itertools import islice
 
 from planc import model as m
@@ -60,8 +61,10 @@ def compare_blocks(
     if not is_together and expand_alike(differ, old, new, scope, is_concurrent=is_concurrent):
         return
 
+    old_env, new_env = cache(one.env_at), cache(other.env_at)
+
     def scope_at(i: int, j: int) -> Scope:
-        return Scope(one.envs[i], other.envs[j])
+        return Scope(old_env(i), new_env(j))
 
     def are_alike(olds: Sequence[int], news: Sequence[int]) -> bool:
         if not (olds and news):

@@ -7,6 +7,7 @@ It consists of tuples, and two forms are equal exactly if they have the same mea
 
 from __future__ import annotations
 
+from collections import ChainMap
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
@@ -91,6 +92,9 @@ _RESULT_FIELDS = {
     ),
     *(VALUE_FIELD, LATENCY_FIELD, "outcome", "error"),
 }
+_LATEST_ITEM = "latest item"
+"""The hidden name of the innermost loop of a comprehension. No plan can write it."""
+_DEEPEST = 100
 _BLOCKS = ("body", "otherwise")
 _MIRRORED = {">": "<", ">=": "<="}
 SYMMETRIC = {"==", "!=", "and", "or"}
@@ -219,8 +223,8 @@ class Canonicalizer:
         loops = []
         for loop in part.loops:
             values = self.of(loop.values, env)
-            taken = (form[1] for form in env.values() if form[0] == "item")
-            env = {**env, loop.name: ("item", max(taken, default=0) + 1)}
+            item = ("item", env.get(_LATEST_ITEM, ("item", 0))[1] + 1)
+            env = ChainMap({loop.name: item, _LATEST_ITEM: item}, env)  # type: ignore[arg-type]
             loops.append((values, self.of(loop.conditions, env)))
         return ("Comprehension", tuple(loops), self.of((part.field_name, part.item), env))
 
@@ -508,6 +512,16 @@ def flat(op: str, form: Form) -> tuple[Form, ...]:
 def contains(form: Form, part: Form) -> bool:
     """Return whether a form is a part or has it inside."""
     return bool(form == part) or (type(form) is tuple and any(contains(e, part) for e in form))
+
+
+def is_deep(form: Form) -> bool:
+    """Return whether a form, such as that of a long chain of `let`s, must not be nested further."""
+    level = [form]
+    for _ in range(_DEEPEST):
+        level = list({id(e): e for each in level for e in each if type(e) is tuple}.values())
+        if not level:
+            return False
+    return True
 
 
 def sort_floating(forms: list[tuple[bool, Form]]) -> list[Form]:

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import operator
+from collections import defaultdict
+from collections.abc import Mapping
 from typing import NamedTuple
 
 from planc import model as m
-from planc.tools.diff.canonical_form import SYMMETRIC, Form, contains, leaves, ordered
+from planc.tools.diff.canonical_form import SYMMETRIC, Form, contains, is_deep, leaves, ordered
 
 _CALLS = (m.ClientCall, m.HttpCall, m.ExecCall, m.PythonCall)
 
@@ -20,27 +23,37 @@ class Line(NamedTuple):
 
 def with_values_in_place(lines: list[Line]) -> list[Line]:
     later: list[Line] = []
+    """The lines after the current one, from the last to the next."""
+    uses: dict[str, list[int]] = defaultdict(list)
+    """The position in `later` of each occurrence of a scalar, such as a name."""
     for line in reversed(lines):
-        if later and _only_names(line, later):
-            _, name, value = line.form
-            later = [each._replace(form=_replaced(each.form, name, value)) for each in later]
+        if later and _only_names(line, later[-1], uses):
+            _, name, form = line.form
+            positions = uses.pop(repr(name[1]))
+            for at in set(positions):
+                later[at] = later[at]._replace(form=_replaced(later[at].form, name, form))
         else:
-            later.insert(0, line)
-    return later
+            form, positions = line.form, [len(later)]
+            later.append(line)
+        for leaf in leaves(form):
+            uses[leaf] += positions
+    return later[::-1]
 
 
-def _only_names(line: Line, later: list[Line]) -> bool:
-    bind, following = line.statement, later[0]
+def _only_names(line: Line, following: Line, uses: Mapping[str, list[int]]) -> bool:
+    bind = line.statement
     if not isinstance(bind, m.Bind) or bind.is_mutable or bind.value is None:
         return False
     name = line.form[1]
     if not (contains(following.form, name) and _is_evaluated_once(following.statement)):
         return False
+    if is_deep(following.form):
+        return False
     if line.is_fixed:
         return True
-    uses = leaves(tuple(each.form for each in later)).count(repr(name[1]))
     has_call = any(isinstance(each, _CALLS) for each in m.walk(following.statement))
-    return uses == 1 and (not has_call or isinstance(following.statement, m.Invoke | m.Bind))
+    is_only_use = len(uses[repr(name[1])]) == 1
+    return is_only_use and (not has_call or isinstance(following.statement, m.Invoke | m.Bind))
 
 
 def _is_evaluated_once(statement: m.Statement) -> bool:
@@ -61,9 +74,11 @@ def _is_evaluated_once(statement: m.Statement) -> bool:
 def _replaced(form: Form, name: Form, value: Form) -> Form:
     if form == name:
         return value
-    if not contains(form, name):
+    if type(form) is not tuple:
         return form
     parts = tuple(_replaced(each, name, value) for each in form)
+    if all(map(operator.is_, parts, form)):
+        return form
     return (parts[0], *ordered(parts[1:])) if parts[0] in SYMMETRIC else parts
 
 

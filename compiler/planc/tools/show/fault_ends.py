@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from math import inf
 
@@ -18,7 +19,10 @@ End = tuple[float, bool]
 
 class FaultEnds:
     def __init__(self, statements: Sequence[_Timed], source_text: SourceText) -> None:
-        self._lines = list(flattened(statements))
+        self._positions = {line: position for position, line in enumerate(flattened(statements))}
+        healers = (each for each in self._positions if _may_heal(each.statement))
+        self._healers = sorted(healers, key=lambda each: each.start.estimate)
+        self._starts = [each.start.estimate for each in self._healers]
         self._last = max((each.end.estimate for each in statements), default=0.0)
         self._text = source_text
 
@@ -35,18 +39,17 @@ class FaultEnds:
             own = self._last, True
         else:
             return timed.end.estimate, False
-        return min((own, *self._healings(fault, timed)), key=lambda each: each[0])
+        return next(self._healings(fault, timed, own[0]), own)
 
-    def _healings(self, fault: m.FaultInjection, timed: _Timed) -> Iterator[End]:
-        is_below = False
-        for line in self._lines:
-            is_below = is_below or line is timed
-            delay = line.start.estimate - timed.start.estimate
-            if delay < 0 or (delay == 0 and not is_below):
+    def _healings(self, fault: m.FaultInjection, timed: _Timed, before: float) -> Iterator[End]:
+        start, position = timed.start.estimate, self._positions.get(timed, inf)
+        for at in range(bisect_left(self._starts, start), bisect_left(self._starts, before)):
+            line = self._healers[at]
+            if self._starts[at] == start and self._positions[line] < position:
                 continue
             if (is_sure := self._heals(line.statement, fault)) is not None:
                 branches = _branches(line) - _branches(timed)
-                yield line.start.estimate, is_sure and not branches
+                yield self._starts[at], is_sure and not branches
 
     def _heals(self, line: m.Statement, fault: m.FaultInjection) -> bool | None:
         """Return None if a line cannot end a fault, and otherwise whether it surely does."""
@@ -66,6 +69,14 @@ class FaultEnds:
             return True
         are_named = all(isinstance(each, m.NodeReference) for each in (target, *affected))
         return None if are_named else False
+
+
+def _may_heal(line: m.Statement) -> bool:
+    return (
+        line.name in HEALING_FAULTS
+        if isinstance(line, m.FaultInjection)
+        else isinstance(line, m.Heal)
+    )
 
 
 def _branches(line: _Timed) -> set[tuple[int, int]]:

@@ -34,7 +34,7 @@ def accepts_error(condition: Form, reply: Form = None) -> bool:
     The condition follows `has`, or reads the fields of the local name `reply`. One that reads
     neither the status nor the error needs the content of a successful response.
     """
-    fields = {_field_name(each, reply) for each in _subforms(condition)}
+    fields = {_field_name(each, reply) for each in subforms(condition)}
     if fields.isdisjoint({*_CODES, *_ERROR_TEXTS, "outcome"}):
         return False
     return any(_value(condition, reply, each) is not False for each in _failures(condition))
@@ -42,7 +42,7 @@ def accepts_error(condition: Form, reply: Form = None) -> bool:
 
 def _failures(condition: Form) -> Iterator[Response]:
     """Yield failed responses, including those whose codes the condition names."""
-    constants = (constant_of(each) for each in _subforms(condition) if each[:1] == ("=",))
+    constants = (constant_of(each) for each in subforms(condition) if each[:1] == ("=",))
     for code in (*_USUAL_CODES, *filter(_is_server_error, constants)):
         for outcome in ("fail", "unknown"):
             texts = dict.fromkeys(_ERROR_TEXTS, _SOME_TEXT)
@@ -55,11 +55,11 @@ def _is_server_error(code: object) -> bool:
     return isinstance(code, int) and code >= min(_USUAL_CODES) and code != _NOT_IMPLEMENTED
 
 
-def _subforms(form: Form) -> Iterator[Form]:
+def subforms(form: Form) -> Iterator[Form]:
     if type(form) is tuple:
         yield form
         for each in form:
-            yield from _subforms(each)
+            yield from subforms(each)
 
 
 def _field_name(form: Form, reply: Form) -> str | None:

@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+from collections import ChainMap
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
+from hashlib import sha256
 
 from planc import model as m
 from planc.analysis.constant_folding import fold
 from planc.model.blocks import definitions
 from planc.tools.diff import strictness
 from planc.tools.diff.boundary_values import items
-from planc.tools.diff.canonical_form import Canonicalizer, Env, Form
+from planc.tools.diff.canonical_form import Canonicalizer, Env, Form, is_deep
 from planc.tools.diff.fault_comparison import ends
+
+_MOST_RECENT = 64
 
 
 def bounds_of(form: Form) -> tuple[float, float] | None:
@@ -26,15 +30,28 @@ def bounds_of(form: Form) -> tuple[float, float] | None:
     return (known[0] - known[2], known[1] + known[2]) if known else None
 
 
+def _shallow(form: Form) -> Form:
+    return ("digest", sha256(repr(form).encode()).hexdigest()) if is_deep(form) else form
+
+
 @dataclass(frozen=True)
 class FormValues:
     """The timeline's `Values` for one row of a scenario's table."""
 
     canon: Canonicalizer
     env: Env
+    older: Env = field(default_factory=dict)
+    recent: Env = field(default_factory=dict)
+    """The local names. Each line keeps its own, so lines share all but the recent ones."""
+    variables: int = 0
+    """How often a variable has got a value."""
 
     def form(self, part: object) -> Form:
-        return self.canon.of(part, self.env)
+        if not (self.older or self.recent):
+            return self.canon.of(part, self.env)
+        local: Env = ChainMap(self.recent, self.older)  # type: ignore[arg-type]
+        used = (each.name for each in m.walk(part) if isinstance(each, m.Reference))
+        return self.canon.of(part, {**self.env, **{e: local[e] for e in used if e in local}})
 
     def bounds(self, number: m.Expression) -> tuple[float, float] | None:
         return bounds_of(self.form(number))
@@ -44,9 +61,11 @@ class FormValues:
     def bound(self, part: m.Bind) -> Form:
         """Return the value that a `let` or a `set` gives to its name."""
         if part.call is not None:
-            return ("reply", self.form(part.call))
-        # A `set` in a branch or in an earlier round leaves the value unknown.
-        return self.canon.new_name(self.env) if part.is_mutable else self.form(part.value)
+            return ("reply", _shallow(self.form(part.call)))
+        if part.is_mutable:
+            # A `set` in a branch or in an earlier round leaves the value unknown.
+            return ("numbered", self.variables + 1)
+        return _shallow(self.form(part.value))
 
     def after(self, statement: m.Statement) -> FormValues:
         if isinstance(statement, m.Bind):
@@ -60,7 +79,7 @@ class FormValues:
         self, use: m.FaultUse, declared: m.FaultDeclaration
     ) -> tuple[Sequence[m.Statement], FormValues]:
         given = zip(declared.parameters, self.form(use.arguments), strict=False)
-        return declared.body, replace(self, env=dict(given))
+        return declared.body, replace(self, env=dict(given), older={}, recent={})
 
     def in_each_round(self, loop: m.For) -> Sequence[FormValues] | None:
         values = self.form(loop.values)
@@ -74,7 +93,11 @@ class FormValues:
         return self._with(loop.name, ("one of", values)), count
 
     def _with(self, name: str, form: Form) -> FormValues:
-        return replace(self, env={**self.env, name: form})
+        older, recent = self.older, {**self.recent, name: form}
+        if len(recent) > _MOST_RECENT:
+            older, recent = {**older, **recent}, {}
+        variables = max(self.variables, form[1] if form[0] == "numbered" else 0)
+        return replace(self, older=older, recent=recent, variables=variables)
 
     # --- nodes ---
 

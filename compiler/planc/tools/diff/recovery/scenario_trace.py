@@ -6,6 +6,7 @@ are as late and blocks as short as the plan allows.
 
 from __future__ import annotations
 
+from bisect import bisect_left, bisect_right
 from dataclasses import dataclass, field
 from math import inf
 
@@ -14,7 +15,7 @@ from planc.model.timeline import BRANCHES, Guesses, Timed, timed_statements
 from planc.source.span import Span
 from planc.tools.diff.canonical_form import Canonicalizer, Env, Form, contains
 from planc.tools.diff.fault_comparison import ends
-from planc.tools.diff.recovery.accepted_errors import accepts_error
+from planc.tools.diff.recovery.accepted_errors import accepts_error, subforms
 from planc.tools.diff.recovery.form_values import FormValues, bounds_of
 from planc.tools.diff.revision_snapshot import Revision
 from planc_vocabulary.faults import FAULTS, HEALED_BY, HEALING_FAULTS, SELF_HEALING
@@ -55,8 +56,6 @@ class Request:
     lines: Lines
     time: float
     accepts_error: bool
-    reply: Form = None
-    """The form of the local name that holds the response."""
 
 
 @dataclass(frozen=True)
@@ -102,6 +101,8 @@ class _Tracer:
         self.side = side
         self.trace = Trace()
         self.heals: list[Fault] = []
+        self.latest: dict[Form, Request] = {}
+        """The last request for each form of a named response."""
 
     def add(self, timed: _Timed) -> None:
         # A statement's own condition is evaluated after the statements inside it.
@@ -176,10 +177,11 @@ class _Tracer:
 
     def apply_heals(self) -> None:
         """End the faults that are healed. An `at` may precede the statements above it."""
-        for heal in self.heals:
-            for fault in self.trace.faults:
-                if fault.start < heal.start < fault.end and _ends(heal, fault):
-                    fault.end = heal.start
+        heals = sorted(self.heals, key=lambda each: each.start)
+        starts = [each.start for each in heals]
+        for fault in self.trace.faults:
+            during = range(bisect_right(starts, fault.start), bisect_left(starts, fault.end))
+            fault.end = next((starts[at] for at in during if _ends(heals[at], fault)), fault.end)
 
     # --- requests and expectations ---
 
@@ -187,7 +189,7 @@ class _Tracer:
         is_forbidden = isinstance(timed.statement, m.Never)
         if not isinstance(condition, m.CallOutcome):
             form = timed.values.form(condition)
-            self.restrict_replies(("not", form) if is_forbidden else form, timed.values.env)
+            self.restrict_replies(("not", form) if is_forbidden else form)
             return
         has = timed.values.form(condition.has)
         if has is None:
@@ -198,13 +200,11 @@ class _Tracer:
             accepts = accepts_error(has)
         self.request(condition.call, timed, now, accepts=accepts)
 
-    def restrict_replies(self, condition: Form, env: Env) -> None:
+    def restrict_replies(self, condition: Form) -> None:
         """Record that a condition rules out an error as the value of a local name."""
-        for reply in env.values():
-            if reply[0] == "reply" and contains(condition, reply):
-                latest = (each for each in reversed(self.trace.requests) if each.reply == reply)
-                if (request := next(latest, None)) and not accepts_error(condition, reply):
-                    request.accepts_error = False
+        for reply in {each for each in subforms(condition) if each[:1] == ("reply",)}:
+            if (request := self.latest.get(reply)) and not accepts_error(condition, reply):
+                request.accepts_error = False
 
     def request(
         self, call: m.Call, timed: _Timed, now: float, *, accepts: bool, reply: Form = None
@@ -216,7 +216,8 @@ class _Tracer:
                 operation = timed.values.form((call.method, call.url))
             case _:
                 return
-        self.trace.requests.append(Request(operation, _lines(timed), now, accepts, reply))
+        self.latest[reply] = Request(operation, _lines(timed), now, accepts)
+        self.trace.requests.append(self.latest[reply])
 
 
 def _lines(timed: _Timed) -> Lines:
