@@ -67,12 +67,15 @@ PROCESSES = Limit("the number of processes", 1_000, "`processes`; `-n`, `process
 RATE = Limit("the rate", 10_000_000, "`rate`, `run ... at`",
              "lower the rate, or omit it to send as fast as responses arrive", "rate")
 KEYS = Limit("the number of keys", 10**12, "`keys ... uniform`, `sequential`", "use fewer keys")
-RANKED_KEYS = Limit("the number of ranked keys", 100_000_000, "`keys ... zipf`, `latest`",
+RANKED_KEYS = Limit("the number of ranked keys", 10_000_000, "`keys ... zipf`, `latest`",
                     "use fewer keys, or `uniform`, which needs no table of ranks")
 OPERATIONS = Limit("the number of operations", 1_000_000_000,
                    "`operations`; rate times duration of a `run`",
                    "lower `operations`, the rate or the duration: every operation is recorded")
-VALUE_SIZE = Limit("the size of a value", 2**25, "`values size`", "use smaller values", "size")
+VALUE_SIZE = Limit("the size of a value", 2**30, "a string that `*` or a method builds",
+                   "use smaller values", "size")
+LOAD_VALUE_SIZE = Limit("the size of a load's value", 2**25, "`values size`",
+                        "use smaller values: a reply must be able to return them", "size")
 REPLY_SIZE = Limit("the size of a reply", 2**26,
                    "a response, also decompressed; a message; a query's rows; a request to a mock",
                    "ask for less data at once, as with pages", "size")
@@ -126,7 +129,7 @@ USE_CHAIN = Limit("the length of the chain of libraries", 100,
 DECLARATION_CHAIN = Limit("the length of the chain of declarations", 50,
                           "`let`, `steps` and other declarations, each of which needs the next",
                           "write some of them in place of their names")
-DIGITS = Limit("the number of digits", 4_000, "`set`, `**`: a whole number",
+DIGITS = Limit("the number of digits", 4_000, "`set`, `**`: a whole number at run time",
                "calculate with such numbers in Python")
 PATTERN_TIME = Limit("the time of one search for a pattern", 10,
                      "`matches`, `captures`, `ready log`, schemas; less if the `timeout` is nearer",

@@ -45,7 +45,7 @@ TOO_LARGE: list[tuple[Limit, str]] = [
     (limits.RANKED_KEYS, load("keys 1000000000 zipf")),
     (limits.OPERATIONS, load("operations 10000000000")),
     (limits.OPERATIONS, load("rate 1000000/s", "run w for 1h")),
-    (limits.VALUE_SIZE, load("values size 1KiB..100GiB")),
+    (limits.LOAD_VALUE_SIZE, load("values size 1KiB..100GiB")),
     (limits.BYTES_IN_FLIGHT, load("clients 10000\nvalues size 32MiB")),
     (limits.BYTES_WRITTEN, load("operations 10000000\nvalues size 10MiB", "run w")),
     (limits.TRANSACTION_STEPS, load("steps 1..100000000")),
@@ -133,7 +133,7 @@ def test_a_larger_option_is_rejected(
 
 
 def test_every_limit_is_tested() -> None:
-    of_set = {limits.VALUE_DEPTH, limits.DIGITS}  # test_limits_and_masks.py runs into them.
+    of_set = {limits.VALUE_DEPTH, limits.DIGITS, limits.VALUE_SIZE}  # See test_limits_and_masks.py.
     elsewhere = {
         limits.STRETCH,
         limits.LOCAL_NODES,

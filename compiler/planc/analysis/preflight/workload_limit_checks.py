@@ -96,5 +96,5 @@ def _operation_count(
 def _value_size(evaluator: Evaluator, workload: m.Workload) -> float:
     values = workload.values
     return (
-        values and check_amount(evaluator, limits.VALUE_SIZE, values.high or values.low, {})
+        values and check_amount(evaluator, limits.LOAD_VALUE_SIZE, values.high or values.low, {})
     ) or 0

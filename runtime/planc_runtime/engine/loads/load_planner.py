@@ -122,7 +122,7 @@ class LoadPlanner:
 
 def _check_limits(spec: LoadSpec, seconds: float | None) -> None:
     """Raise CannotRun for a load that is too large. `seconds` is None if it may end earlier."""
-    size = check_limit(limits.VALUE_SIZE, spec.values.high or spec.values.low or 0)
+    size = check_limit(limits.LOAD_VALUE_SIZE, spec.values.high or spec.values.low or 0)
     check_limit(limits.BYTES_IN_FLIGHT, check_limit(limits.CLIENTS, spec.clients) * size)
     check_limit(limits.of_keys(spec.keys.distribution), spec.keys.count)
     check_limit(limits.TRANSACTION_STEPS, spec.steps.high)
