@@ -428,7 +428,7 @@ def _has_text(value: Any, text: str) -> bool:
 
 
 def form_field(page: Any, name: Any) -> Expr:
-    """Return the value of the first field with a name in an HTML page."""
+    """Return the first value that a browser submits under a name for an HTML page."""
     return Call("form_field", _form_field, (page, name))
 
 
@@ -437,7 +437,7 @@ def _form_field(page: Any, name: Any) -> str:
 
     value = field_value(page, as_text(name)) if isinstance(page, str) else None
     if value is None:
-        raise Missing(f"the page has no field {as_text(name)!r}")
+        raise Missing(f"the page has no field {as_text(name)!r} that a browser would submit")
     return value
 
 
