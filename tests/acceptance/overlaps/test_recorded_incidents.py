@@ -300,6 +300,29 @@ def test_the_worker_of_a_second_command_runs_and_needs_no_load_without_checks(
     assert "restart postgres" in (tmp_path / "plans/service.plan").read_text()
 
 
+@pytest.mark.nightly
+@pytest.mark.parametrize("mode", ["healthy", "ticks"])
+def test_trials_during_the_watch_find_the_same_also_if_it_shows_a_slow_timer(
+    with_worker, tmp_path, monkeypatch, mode
+):
+    monkeypatch.setenv("PLANC_STACKS", "2")
+    project = shutil.copytree(with_worker, tmp_path / "ledger")
+    edit(project / "plans/start.plan", "healthy", mode)
+    edit(project / "plans/service.plan", "(?s)crash web.*crash postgres", "")
+    edit(project / "ledger.py", r"Timer\(1\.7", "Timer(9")
+    edit(
+        project / "ledger.py",
+        r"update inbox set ticks = ticks \+ 1",
+        "insert into refunds values (1)",
+    )
+
+    summary = run(project)
+
+    assert findings(summary) == ['lost-update by web_client.create_nudge in "inbox"']
+    assert summary.expectations[-1].data["stacks"] == 2
+    assert any("refunds" in each for each in summary.remarks) is (mode == "ticks")
+
+
 def test_a_limit_that_only_the_rows_show_is_tested(on_postgres, tmp_path):
     project = shutil.copytree(on_postgres, tmp_path / "ledger")
     edit(project / "plans/service_requests.plan", 'POST "/entries"', 'POST "/seats"')
