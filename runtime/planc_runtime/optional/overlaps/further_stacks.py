@@ -307,7 +307,7 @@ async def serve(
             order = await link.ask(_Greeting(number, _Knowledge.of(own), has_watched_briefly))
             while not isinstance(order, _Finish):
                 work = own.plan() if isinstance(order, _Plan) else own.run(*order)
-                order = await link.ask(await work)
+                order = await link.answer_with(work)
             await own.finish(order.groups)
             await link.send(_take_account(search, conclusion))
     except RestoreFailed:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import io
 import pickle
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Mapping, Sequence
 from dataclasses import dataclass, fields, replace
 from functools import partial
 from typing import Any
@@ -35,6 +35,22 @@ class StackLink:
         """Raises StackLost."""
         await self.send(message)
         return await self.receive()
+
+    async def answer_with(self, work: Awaitable[object]) -> Any:
+        """Send the result of some work, and return the next message.
+
+        Raises StackLost at once if the link ends meanwhile, because a trial may take minutes.
+        """
+        working, receiving = asyncio.ensure_future(work), asyncio.create_task(self.receive())
+        try:
+            await asyncio.wait([working, receiving], return_when=asyncio.FIRST_COMPLETED)
+            if working.done():
+                await self.send(working.result())
+            return await receiving
+        finally:
+            for task in (working, receiving):
+                task.cancel()
+            await asyncio.gather(working, receiving, return_exceptions=True)
 
     async def send(self, message: object) -> None:
         """Raises StackLost."""
