@@ -92,7 +92,7 @@ def measure(name: str, command: list[str], folder: Path) -> float:
     print(f"== {name}", flush=True)
     load = HostLoad()
     before, began = load.read(), time.perf_counter()
-    subprocess.run([*command, "-v", *tests], cwd=folder, check=False)
+    subprocess.run([*command, "--on", "local", "-v", *tests], cwd=folder, check=False)
     seconds = time.perf_counter() - began
     busy = (load.read().busy - before.busy) / seconds
     print(f"== {name}: {seconds:.1f} s, and the cores were {busy:.0%} busy\n", flush=True)

@@ -51,10 +51,12 @@ def run_scenario(
         number = folders.begin(following.run)
         summary = initial_summary(declaration, parameters, following.options, test)
         if ahead and is_offered and is_foreseen(following, config) and ahead.claim():
+            from planc_runtime.engine.early_result import adopt
+
             with writing(config.output):
                 write_masked(summary, config.output)
             is_offered, began = False, time.perf_counter()
-            run, lists = ahead.adopt(config.output)
+            run, lists = adopt(ahead, config.output)
             cut.whole |= lists
             walls.append(time.perf_counter() - began)
         else:
@@ -81,13 +83,15 @@ def _run_ahead(
     config: ScenarioConfig, parameters: Mapping[str, Any], test: Test
 ) -> ScenarioSummary:
     """Execute only the declared run, for the process that decides on the scenario's runs."""
+    from planc_runtime.engine.early_result import hand_over
+
     assert config.options.run_ahead is not None
     cut, summary = CutLists(), initial_summary(config.declaration, parameters, config.options, test)
     RunFolders(config.folder).begin(config.run)
     with cut.collecting():
         run = run_once(config, parameters, summary)
     with writing(config.folder):
-        config.options.run_ahead.store(run, dict(_masked_lists(cut, [run])))
+        hand_over(config.options.run_ahead, run, dict(_masked_lists(cut, [run])))
     return run.summary
 
 

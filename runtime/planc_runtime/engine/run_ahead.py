@@ -9,17 +9,10 @@ between the two processes.
 from __future__ import annotations
 
 import json
-import pickle
 import time
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from enum import StrEnum
 from pathlib import Path
-from typing import NamedTuple
-
-from planc_runtime.engine.summary.finished_run import FinishedRun
-from planc_runtime.engine.work_folder import WorkFolder
-from planc_runtime.errors import CannotRun
-from planc_runtime.results.summary import ScenarioSummary
 
 _POLL = 0.02
 
@@ -30,12 +23,6 @@ class _State(StrEnum):
     WITHDRAWN = "withdrawn"
     TAKEN = "taken"
     AWAITED = "awaited"
-
-
-class EarlyResult(NamedTuple):
-    run: FinishedRun
-    whole_lists: dict[str, str]
-    """See `CutLists`. They are masked, because only that run's process knows its secrets."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,9 +62,10 @@ class RunAhead:
         """Return the place of its files. The last two names mark those of a scenario."""
         return self.folder / "scenarios" / name
 
-    def store(self, run: FinishedRun, whole_lists: dict[str, str]) -> None:
-        ended = replace(run, notes=replace(run.notes, provisional=[]))
-        self._result.write_bytes(pickle.dumps(EarlyResult(ended, whole_lists)))
+    @property
+    def result(self) -> Path:
+        """The file that `early_result` writes and reads."""
+        return self.folder / "result"
 
     # --- the scenario
 
@@ -90,41 +78,16 @@ class RunAhead:
         self._change(_State.OFFERED, _State.WITHDRAWN)
         return self._change(_State.TAKEN, _State.AWAITED)
 
-    def adopt(self, output: Path) -> EarlyResult:
-        """Wait for the run, and move its files to the scenario's folder.
-
-        Raises what a run in this process would: an interrupt, or an error that is no verdict.
-        """
-        source = self.output(output.name)
-        files, has_changed = WorkFolder(source, source / "data", output), False
-        try:
-            self._await_end()
-        finally:
-            # An interrupt ends that run too, and its files show how far it came.
-            self._await_end()
-            if source.exists():
-                has_changed = files.rewrite_paths()
-                files.publish()
-        error, printed = json.loads(self._end.read_bytes())
-        print(printed, end="")
-        if error or not self._result.exists():
-            raise CannotRun(error or "the declared run was interrupted")
-        result: EarlyResult = pickle.loads(self._result.read_bytes())
-        if has_changed:
-            return result._replace(run=replace(result.run, summary=ScenarioSummary.read(output)))
-        return result
+    def await_end(self) -> tuple[str, str]:
+        """Return what `note_end` was given."""
+        while not self._end.exists():
+            time.sleep(_POLL)
+        error, output = json.loads(self._end.read_bytes())
+        return error, output
 
     @property
     def _end(self) -> Path:
         return self.folder / "end"
-
-    @property
-    def _result(self) -> Path:
-        return self.folder / "result"
-
-    def _await_end(self) -> None:
-        while not self._end.exists():
-            time.sleep(_POLL)
 
     def _change(self, old: _State, new: _State) -> bool:
         try:

@@ -42,7 +42,7 @@ def foresees_declared_run(config: ScenarioConfig) -> bool:
 
 
 def is_foreseen(run: ScenarioConfig, config: ScenarioConfig) -> bool:
-    """Return whether a run is that one. What it is told of the stress run only shortens waits."""
+    """Return whether a run is that one. The failures of the stress run only shorten waits."""
     return replace(run, has_failed_before=False, earlier_outages=frozenset()) == config
 
 
