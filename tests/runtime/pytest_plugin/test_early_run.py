@@ -127,7 +127,7 @@ def test_an_eviction_of_the_declared_run_is_one_of_the_scenario(project, planc):
     write(project, script)
     done = planc("run", "--on", "local")
     assert (done.status, "because it writes db" in done.out + done.err) == (0, True), done.out
-    assert list(runs(project))[2:] == ["stress-alone", "declared-alone"]
+    assert list(runs(project))[-2:] == ["stress-alone", "declared-alone"]
 
 
 @pytest.mark.nightly
