@@ -13,7 +13,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.probes.readiness import Readiness
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.notifier import Notifier
-from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 
 _POLL = 0.1
 _LONGEST_POLL = 0.5
@@ -51,6 +51,43 @@ class _Backoff:
         return is_due
 
 
+class _NodeFaults:
+    """What the faults so far mean for a node. Each poll asks, so it is kept until they change."""
+
+    def __init__(self, node: ClusterNode, faults: ActiveFaults) -> None:
+        self._node, self._faults = node, faults
+        self._known, self._own = 0, 0
+        self._unhealed: list[tuple[ActiveFault, float | None]] = []
+        """The faults whose end may still change, with the end that they had."""
+        self._last_heal = inf
+
+    def last_heal(self) -> float:
+        """Return when the last fault ended, or infinity if another one has begun since then."""
+        self._update()
+        return self._last_heal
+
+    def disruptions(self) -> int:
+        """Count the events that may have driven clients away. The first start is not one."""
+        self._update()
+        return max(0, self._node.starts - 1) + self._own
+
+    def is_undisturbed(self) -> bool:
+        self._update()
+        active = (each for each, end in self._unhealed if end is None)
+        return self._node.running and not any(self._node in each.nodes for each in active)
+
+    def _update(self) -> None:
+        faults = self._faults.all
+        if len(faults) == self._known and all(e.record.end == end for e, end in self._unhealed):
+            return
+        self._known, self._own = len(faults), sum(self._node in each.nodes for each in faults)
+        self._unhealed = [
+            (e, e.record.end) for e in faults if e.record.end is None or not e.record.healed
+        ]
+        healed = max((e.record.end for e in faults if e.record.end is not None), default=inf)
+        self._last_heal = inf if any(each.record.start > healed for each in faults) else healed
+
+
 @dataclass(frozen=True, slots=True)
 class RecoveryWatcher:
     context: EvalContext
@@ -77,38 +114,24 @@ class RecoveryWatcher:
         self, node: ClusterNode, recoveries: Recoveries, end: float, leaders_only: bool
     ) -> None:
         announced, pause, backoff = 0, _POLL, _Backoff()
+        faults = _NodeFaults(node, self.faults)
         while True:
             await asyncio.sleep(pause)
-            disruptions = self._disruptions(node)
-            if not self._is_undisturbed(node) or (
+            disruptions = faults.disruptions()
+            if not faults.is_undisturbed() or (
                 leaders_only and "leader" in node.service.roles and node.role != "leader"
             ):
                 pause = _POLL
             elif disruptions == announced:
                 pause = _POLL
-                if backoff.is_due(self._last_heal(), self.context.now()):
+                if backoff.is_due(faults.last_heal(), self.context.now()):
                     recoveries.retries[node.name] += 1
                     recoveries.changed.notify_all()
             elif not await self.readiness.passes_probe(node):
                 pause = min(1.5 * pause, _LONGEST_POLL)
             else:
                 await asyncio.sleep(max(0.0, min(_WARM_UP, (end - self.context.now()) / 2)))
-                if self._disruptions(node) == disruptions and self._is_undisturbed(node):
+                if faults.disruptions() == disruptions and faults.is_undisturbed():
                     announced = disruptions
                     recoveries.counts[node.name] += 1
                     recoveries.changed.notify_all()
-
-    def _last_heal(self) -> float:
-        """Return when the last fault ended, or infinity if another one has begun since then."""
-        faults = self.faults.all
-        ends = (each.record.end for each in faults if each.record.end is not None)
-        healed = max(ends, default=inf)
-        return inf if any(each.record.start > healed for each in faults) else healed
-
-    def _disruptions(self, node: ClusterNode) -> int:
-        """Count the events that may have driven clients away. The first start is not one."""
-        return max(0, node.starts - 1) + sum(node in each.nodes for each in self.faults.all)
-
-    def _is_undisturbed(self, node: ClusterNode) -> bool:
-        active = (each for each in self.faults.all if each.record.end is None)
-        return node.running and not any(node in each.nodes for each in active)
