@@ -78,7 +78,7 @@ def common_start(one: Sequence[Any], other: Sequence[Any]) -> int:
     """Return how many of their first items two lists share, as a list does with its older self."""
     if one is other:
         return len(one)
-    # A view of the history makes its items anew from the operations.
+    # A view of the history makes its items again from the operations.
     one, other = (getattr(each, "operations", each) for each in (one, other))
     return next(compress(count(), map(operator.is_not, one, other)), min(len(one), len(other)))
 

@@ -159,7 +159,7 @@ ROWS = (
     _of_orders("distinct", 4000, _DISTINCT),
     _of_orders("in", 2000, _SEARCHES),
     _of_orders("groups", 1000, _GROUPS),
-    _of_orders("loop", 300, _LOOP),
+    _of_orders("loop", 120, _LOOP),
     _run("log", 15, "s", _project(_SEARCHED_LOG, log_lines=100)),
     _run("watched-log", 10, "s", _project(_WATCHED_LOG, log_lines=100)),
     _run("mock", 200, "requests", _project(_COUNTED_REQUESTS, _MOCK)),

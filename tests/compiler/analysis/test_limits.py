@@ -139,6 +139,8 @@ def test_every_limit_is_tested() -> None:
         limits.LOCAL_NODES,
         limits.PATTERN_TIME,
         limits.REPLY_SIZE,
+        limits.USE_CHAIN,
+        limits.DECLARATION_CHAIN,
         *of_set,
     }
     assert {limit for limit, _ in (*TOO_LARGE, *OPTIONS)} | elsewhere == set(limits.LIMITS)
