@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
+from typing import NamedTuple
 
 from planc_formats.git_blob_hashes import blob_hash
 from planc_host.atomic_files import remove_tree, write_atomically
@@ -39,8 +40,7 @@ class FileRow:
     is_loaded: bool
 
 
-@dataclass(frozen=True, slots=True)
-class SourceLine:
+class SourceLine(NamedTuple):
     number: int
     text: str
     state: str

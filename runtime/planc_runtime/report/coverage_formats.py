@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import posixpath
-import xml.etree.ElementTree as ET
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
+from xml.sax.saxutils import escape, quoteattr
 
 from planc_runtime.results.coverage_totals import Coverage, Share, branch_share, line_share
 from planc_runtime.results.scenario_coverage import FileCoverage
@@ -12,67 +12,66 @@ from planc_runtime.results.scenario_coverage import FileCoverage
 
 def cobertura(coverage: Coverage) -> str:
     lines, branches = coverage.lines, coverage.branches
-    totals = {
-        "lines-covered": lines.hit,
-        "lines-valid": lines.total,
-        "branches-covered": branches.hit,
-        "branches-valid": branches.total,
-        "version": "planc",
-        # The format requires a time, which would make equal results differ.
-        "timestamp": 0,
-    }
-    root = ET.Element("coverage", _rates(coverage.files.values()))
-    root.attrib |= {name: str(value) for name, value in totals.items()}
-    ET.SubElement(ET.SubElement(root, "sources"), "source").text = str(coverage.root)
+    totals = (
+        f'lines-covered="{lines.hit}" lines-valid="{lines.total}"'
+        f' branches-covered="{branches.hit}" branches-valid="{branches.total}"'
+    )
     folders: dict[str, dict[str, FileCoverage]] = {}
     for path, file in coverage.files.items():
         folders.setdefault(posixpath.dirname(path), {})[path] = file
-    packages = ET.SubElement(root, "packages")
+    # The format requires a time, which would make equal results differ.
+    parts = [f'<coverage {_rates(coverage.files.values())} {totals} version="planc" timestamp="0">']
+    parts += "<sources>", f"<source>{escape(str(coverage.root))}</source>", "</sources>"
+    parts.append("<packages>")
     for folder, files in folders.items():
-        package = ET.SubElement(packages, "package", _rates(files.values()), name=folder or ".")
-        classes = ET.SubElement(package, "classes")
-        classes.extend([_class(path, file) for path, file in files.items()])
-    return _document(root)
+        parts += f"<package {_rates(files.values())} name={quoteattr(folder or '.')}>", "<classes>"
+        for path, file in files.items():
+            parts += _class(path, file)
+        parts += "</classes>", "</package>"
+    return _document([*parts, "</packages>", "</coverage>"])
 
 
-def _document(root: ET.Element) -> str:
-    ET.indent(root, "")
-    return f'<?xml version="1.0" encoding="utf-8"?>\n{ET.tostring(root, "unicode")}\n'
+def _document(lines: Sequence[str]) -> str:
+    """Join the elements, which are text because a tree of them takes ten times as long."""
+    return "\n".join(['<?xml version="1.0" encoding="utf-8"?>', *lines, ""])
 
 
-def _class(path: str, file: FileCoverage) -> ET.Element:
-    element = ET.Element("class", _rates([file]), name=posixpath.basename(path), filename=path)
-    ET.SubElement(element, "methods")
-    lines = ET.SubElement(element, "lines")
+def _class(path: str, file: FileCoverage) -> Iterator[str]:
+    names = f"name={quoteattr(posixpath.basename(path))} filename={quoteattr(path)}"
+    yield from (f"<class {_rates([file])} {names}>", "<methods />", "<lines>")
     for number in sorted(file.lines):
-        line = ET.SubElement(lines, "line", number=str(number), hits=str(int(number in file.hit)))
+        of_branches = ""
         if branches := file.branches.get(number):
             taken, total = sum(branches.values()), len(branches)
-            line.set("branch", "true")
-            line.set("condition-coverage", f"{100 * taken // total}% ({taken}/{total})")
-    return element
+            share = f"{100 * taken // total}% ({taken}/{total})"
+            of_branches = f' branch="true" condition-coverage="{share}"'
+        yield f'<line number="{number}" hits="{int(number in file.hit)}"{of_branches} />'
+    yield from ("</lines>", "</class>")
 
 
-def _rates(files: Collection[FileCoverage]) -> dict[str, str]:
+def _rates(files: Collection[FileCoverage]) -> str:
     def rate(share: Share) -> str:
         return f"{share.hit / share.total if share.total else 0:.6g}"
 
     lines, branches = rate(line_share(files)), rate(branch_share(files))
-    return {"line-rate": lines, "branch-rate": branches, "complexity": "0"}
+    return f'line-rate="{lines}" branch-rate="{branches}" complexity="0"'
 
 
 def sonar(coverage: Coverage) -> str:
     """Return SonarQube's generic format, the only one that it reads for every language."""
-    root = ET.Element("coverage", version="1")
-    for path, file in coverage.files.items():
-        element = ET.SubElement(root, "file", path=path)
-        for number in sorted(file.lines):
-            covered = "true" if number in file.hit else "false"
-            line = ET.SubElement(element, "lineToCover", lineNumber=str(number), covered=covered)
-            if branches := file.branches.get(number):
-                line.set("branchesToCover", str(len(branches)))
-                line.set("coveredBranches", str(sum(branches.values())))
-    return _document(root)
+    files = (line for path, file in coverage.files.items() for line in _sonar_file(path, file))
+    return _document(['<coverage version="1">', *files, "</coverage>"])
+
+
+def _sonar_file(path: str, file: FileCoverage) -> Iterator[str]:
+    yield f"<file path={quoteattr(path)}>"
+    for number in sorted(file.lines):
+        covered, of_branches = "true" if number in file.hit else "false", ""
+        if branches := file.branches.get(number):
+            taken, total = sum(branches.values()), len(branches)
+            of_branches = f' branchesToCover="{total}" coveredBranches="{taken}"'
+        yield f'<lineToCover lineNumber="{number}" covered="{covered}"{of_branches} />'
+    yield "</file>"
 
 
 def lcov(coverage: Coverage) -> str:
