@@ -75,13 +75,20 @@ def selecting_equality(loop: Loop, condition: Any) -> tuple[Path, Any] | None:
     if not isinstance(condition, Binary) or condition.symbol != "==":
         return None
     for side, other in ((condition.left, condition.right), (condition.right, condition.left)):
-        path: Path = ()
-        while isinstance(side, Field) and type(side) is not StatusOf and isinstance(side.key, str):
-            side, path = side.owner, (side.key, *path)
-        is_own = isinstance(side, Item) and side.name == loop.name
+        owner, path = _split_fields(side)
+        is_own = isinstance(owner, Item) and owner.name == loop.name
         if is_own and not _varies_with(other, frozenset({loop.name})):
             return path, other
     return None
+
+
+def _split_fields(value: Any) -> tuple[Any, Path]:
+    """Return `item` and the two names for `item.a.b`."""
+    path: Path = ()
+    while isinstance(value, Field) and type(value) is not StatusOf and isinstance(value.key, str):
+        path = (value.key, *path)
+        value = value.owner
+    return value, path
 
 
 def named_inputs(whole: Comprehension) -> list[Any] | None:

@@ -9,7 +9,6 @@ import pytest
 from planc_runtime.optional.linux.syscalls.caller_sockets import Duplicator, duplicate_descriptor
 from planc_runtime.optional.linux.syscalls.seccomp import Call
 
-
 pytestmark = pytest.mark.process
 
 
