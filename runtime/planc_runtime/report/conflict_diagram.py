@@ -38,8 +38,19 @@ class Step:
     role: Role
     heading: str
     lines: Sequence[str] = ()
-    time: str = ""
+    start: float | None = None
     note: str = ""
+    end: float | None = None
+
+    @property
+    def time(self) -> str:
+        if self.start is None:
+            return ""
+        if self.role is not Role.FAULT:
+            return f"at {self.start:.3f} s"
+        if self.end is None:
+            return f"from {self.start:.3f} s on"
+        return f"from {self.start:.3f} to {self.end:.3f} s"
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,10 +77,10 @@ def first_conflict(summary: ScenarioSummary) -> Conflict | None:
 def _account(story: Story, witness: Witness) -> list[Step]:
     outcome = ", on ".join(filter(None, (witness.outcome, witness.node)))
     role = Role.ACKNOWLEDGED if witness.is_loss else Role.NEUTRAL
-    first = Step(role, "A client sent this", [witness.call], _at(witness.sent), outcome)
+    first = Step(role, "A client sent this", [witness.call], witness.sent, outcome)
     if right := witness.last_right:
         note = f"{witness.call} at {witness.sent:.3f} s: {outcome}"
-        first = Step(Role.ACKNOWLEDGED, "The last right answer", [right.text], _at(right.at), note)
+        first = Step(Role.ACKNOWLEDGED, "The last right answer", [right.text], right.at, note)
     began = right.at if right else witness.sent
     unharmed = losses_without_fault(story)
     steps = _among_faults(first, began, story.faults, story.other_faults, [unharmed, *story.notes])
@@ -80,7 +91,7 @@ def _account(story: Story, witness: Witness) -> list[Step]:
     replicas = ": ".join(text for _, text in replica_rows(witness))
     if witness.read_at is None:
         return [*steps, Step(Role.VIOLATION, "planc found this", found, note=replicas)]
-    last = Step(Role.VIOLATION, "The first wrong answer", found, _at(witness.read_at), replicas)
+    last = Step(Role.VIOLATION, "The first wrong answer", found, witness.read_at, replicas)
     return [*steps, last]
 
 
@@ -98,10 +109,10 @@ def _cycle(proof: Mapping[str, Any], faults: Sequence[FaultSummary]) -> list[Ste
     sender = f"{name}: client {first.get('process')}"
     reason = f"{second.get('label')}: {named(str(edge.get('text')), name)}"
     heading = "No order explains this transaction"
-    sent = Step(role, "A client sent this", [str(first.get("text"))], _at(first["start"]), sender)
+    sent = Step(role, "A client sent this", [str(first.get("text"))], first["start"], sender)
     return [
         *_among_faults(sent, first["start"], fault_selection.for_story(active)),
-        Step(Role.VIOLATION, heading, [str(second.get("text"))], _at(second["start"]), reason),
+        Step(Role.VIOLATION, heading, [str(second.get("text"))], second["start"], reason),
     ]
 
 
@@ -125,10 +136,5 @@ def _faults(faults: Sequence[StoryFault], others: int = 0, notes: Sequence[str] 
     heading = f"planc injected {'a fault' if count == 1 else plural(count, 'fault')}"
     rest = f"and {more:,} more, in the table of faults" if more else ""
     note = "; ".join(filter(None, (rest, *notes)))
-    start, end = shown[0].start, shown[-1].end
-    time = f"from {start:.3f} s on" if end is None else f"from {start:.3f} to {end:.3f} s"
-    return Step(Role.FAULT, heading, [each.text for each in shown], time, note)
-
-
-def _at(time: float) -> str:
-    return f"at {time:.3f} s"
+    lines = [each.text for each in shown]
+    return Step(Role.FAULT, heading, lines, shown[0].start, note, shown[-1].end)

@@ -422,6 +422,21 @@ def test_the_keys_go_on_from_a_fault_that_was_clicked(page: Any, found: Path) ->
     assert "outcome" in page.locator(".inspector").inner_text()
 
 
+def test_each_step_of_the_failure_leads_to_its_time(page: Any, found: Path) -> None:
+    plot = open_page(page, found)
+    for step in page.locator(".conflict .step").all():
+        step.locator(".event").click()
+        assert pinned_time(page) == float(step.locator(".time").inner_text().split()[1])
+        sync_api.expect(plot).to_be_in_viewport()
+    page.locator(".is-fault .event").first.press("Enter")
+    assert "installed" in page.locator(".inspector").inner_text()
+
+    at_fault = pinned_time(page)
+    page.locator(".is-violation code").select_text()
+    page.locator(".is-violation code").dispatch_event("click")
+    assert pinned_time(page) == at_fault
+
+
 def test_a_page_opens_at_the_failure_and_says_why_it_is_marked(page: Any, found: Path) -> None:
     open_page(page, found)
     wrong = page.locator(".is-violation .time").inner_text()

@@ -129,6 +129,13 @@ class Scenario {
     scrollBy(0, clamp(wanted, host.getBoundingClientRect().top, plot.getBoundingClientRect().top));
   }
 
+  // Go to a step of the failure's diagram. One with several faults leads to the first.
+  showStep(time, isFault) {
+    const fault = isFault && this.data.faults.find((each) => Math.abs(each.start - time) < 2 / MICRO);
+    if (fault) this.timeline.showFault(fault);
+    else this.select({ time, place: this.timeline.operations.markedAt(time) });
+  }
+
   bind() {
     this.showCulprits();
     this.element.querySelector(".explorer").addEventListener("keydown", (event) => this.timeline.key(event));
@@ -138,6 +145,8 @@ class Scenario {
       const go = (event) => {
         // A section that expands within a row has its own clicks and keys.
         if (node.contains(event.target.closest("details"))) return;
+        // A drag that selects text ends with a click too.
+        if (event.type === "click" && String(getSelection()) && getSelection().containsNode(node, true)) return;
         event.preventDefault();
         act();
         this.reveal();
@@ -149,6 +158,9 @@ class Scenario {
     };
     for (const bar of this.element.querySelectorAll(".proof:not(.other-run) [data-operation]")) {
       pressable(bar, () => this.timeline.showOperation(Number(bar.dataset.operation)));
+    }
+    for (const step of this.element.querySelectorAll(".conflict [data-start]")) {
+      pressable(step, () => this.showStep(Number(step.dataset.start), step.matches(".is-fault *")));
     }
     for (const row of this.element.querySelectorAll("[data-fault]")) {
       pressable(row, () => this.timeline.showFault(this.data.faults[Number(row.dataset.fault)]));
