@@ -21,7 +21,7 @@ from planc.config.coverage_catalogue_reader import read_catalogue
 from planc.diagnostics import Severity
 from planc.pipeline.build import Build
 from planc.pipeline.diff_check_code import MAY_HAVE_CHECK_CODE, CheckFiles
-from planc.pipeline.plan_discovery import find_plans
+from planc.pipeline.plan_discovery import SUFFIX, find_plans, plans_below
 from planc.pipeline.project_diagnostics import code_of
 from planc.source import SourceFile, Span
 from planc.syntax import nodes as n
@@ -62,15 +62,16 @@ def snapshots(
     *,
     files: tuple[Sequence[str], Sequence[str]] | None = None,
     old_tree: Tree | None = None,
+    paths: Sequence[str] = (),
 ) -> tuple[Snapshot, Snapshot]:
     """Resolve the plans that differ between two projects.
 
     `files` lists the plans of each project relative to its root, and defaults to those that
-    planc.yaml selects. `old_tree` has all previous files, if `old_root` holds only some.
-    Raise ConfigError if planc.yaml is invalid.
+    planc.yaml selects and those at `paths`. `old_tree` has all previous files, if `old_root` holds
+    only some. Raise ConfigError if planc.yaml is invalid.
     """
     sides = [Inputs(old_root), Inputs(new_root)]
-    plans = list(files) if files else [_plans(each.root) for each in sides]
+    plans = list(files) if files else [_plans(each.root, paths) for each in sides]
     trees = old_tree or FolderTree(old_root), FolderTree(new_root)
     checks = CheckFiles(*trees)
     named = _command_files(trees[0], old_root), _command_files(trees[1], new_root)
@@ -118,10 +119,17 @@ def snapshot(root: str, paths: Iterable[str]) -> Snapshot:
     return _snapshot(Inputs(root), paths, lambda done: None)
 
 
-def _plans(root: str) -> list[str]:
+def _plans(root: str, paths: Sequence[str] = ()) -> list[str]:
+    """Return the plans in the plans' folder, or else in the project, and those at some paths.
+
+    That the folder exists says nothing: of a commit, only the files that plans name are extracted.
+    """
     config = load_config(root)
     folder = os.path.join(root, config.plans)
-    found, _ = find_plans(root, config, [folder if os.path.isdir(folder) else root])
+    # The root is left out, or a plan that moves out of the folder would still count as a test.
+    named = (os.path.join(root, each) for each in paths if each)
+    places = [e for e in named if os.path.isdir(e) or (e.endswith(SUFFIX) and os.path.exists(e))]
+    found, _ = find_plans(root, config, [folder if any(plans_below(folder)) else root, *places])
     return found
 
 

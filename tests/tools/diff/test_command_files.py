@@ -153,13 +153,40 @@ def test_an_edit_that_only_a_new_scenario_uses_is_neutral(tmp_path):
     assert {label for label, _ in changes(tmp_path, SERVER, edit, plan)} == {"neutral", "stronger"}
 
 
+def commit():
+    for command in ("init -q", "add .", "-c user.name=a -c user.email=a@example.com commit -qm a"):
+        subprocess.run(["git", *command.split()], check=True)
+
+
+@pytest.mark.process
+@pytest.mark.parametrize(
+    ("others", "paths"),
+    [
+        ({"plans/README.md": "Notes\n"}, []),
+        ({"plans/lib/sink.py": "EVERY = 5\n"}, []),
+        ({"plans/b.plan": PLAN % SERVER}, ["a.plan"]),
+    ],
+)
+def test_a_plan_outside_the_folder_is_compared(others, paths, tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    plan = PLAN.replace("call admin.members()", "expect call admin.members() has latency < 5s")
+    write(others | {"a.plan": plan % SINK, "planc.yaml": "backend: local\n"}, tmp_path)
+    commit()
+    gate = ["diff", "--against", "HEAD", "--fail-on", "unproven", *paths]
+    assert main(gate) == 0
+
+    editing("a.plan")(tmp_path)
+
+    assert main(gate) == 1
+    assert "latency < 6s" in capsys.readouterr().out
+
+
 @pytest.mark.process
 def test_the_gate_sees_a_mode_in_git_and_gives_its_reason(tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     write(FILES | {"plans/a.plan": PLAN % START, "planc.yaml": "backend: local\n"}, tmp_path)
     Path("plans/lib/start").chmod(0o755)
-    for command in ("init -q", "add .", "-c user.name=a -c user.email=a@example.com commit -qm a"):
-        subprocess.run(["git", *command.split()], check=True)
+    commit()
     gate = ["diff", "--against", "HEAD", "--fail-on", "unproven"]
     assert main(gate) == 0
 

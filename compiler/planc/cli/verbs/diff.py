@@ -131,11 +131,12 @@ def _compare_with_commit(
             repository = Repository(project.root)
             version = repository.version(against)
             repository.extract(version, Path(folder))
-            old, new = _read(folder, str(project.root), old_tree=repository.files(version))
+            wanted = [_relative_path(project, folder, path) for path in paths]
+            tree = repository.files(version)
+            old, new = _read(folder, str(project.root), old_tree=tree, paths=wanted)
             comparison = compare(old, new)
         except GitError as error:
             raise UsageError(error.message, error.help) from error
-        wanted = [_relative_path(project, folder, path) for path in paths]
         comparison = comparison.only(wanted) if wanted else comparison
         notes = (version.note,) if version.note else ()
         label = (
@@ -187,12 +188,13 @@ def _read(
     new: str,
     files: tuple[list[str], list[str]] | None = None,
     old_tree: Tree | None = None,
+    paths: Sequence[str] = (),
 ) -> tuple[Snapshot, Snapshot]:
     from planc.config import ConfigError
     from planc.pipeline.diff_snapshots import snapshots
 
     try:
-        return snapshots(old, new, _progress(), files=files, old_tree=old_tree)
+        return snapshots(old, new, _progress(), files=files, old_tree=old_tree, paths=paths)
     except ConfigError as error:
         raise UsageError(str(error)) from error
 
