@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import Literal
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,6 +67,9 @@ PERSISTENT_VERBS = ("write", "add", "append", "cas", "delete", "txn", "increment
 
 READING_VERBS = frozenset({"read", "contains", "read_all", "watch"})
 """The verbs that change nothing. An operation without a known verb may change anything."""
+
+SoughtVerb = Literal["read", "write", "txn", "dequeue", "transfer"]
+"""The verbs that planc looks for in a workload's client, even if its `mix` lacks them."""
 
 STEPS = {"read": "r", "append": "append", "write": "w"}
 """The verbs of transaction steps, mapped to their names in a history."""

@@ -144,6 +144,24 @@ def test_a_new_operation_changes_only_an_existing_workload(name, tmp_path):
     assert "different" in dict(changes(tmp_path / "b", SERVER, adding(name), loaded))
 
 
+@pytest.mark.parametrize(
+    ("operation", "label"),
+    [
+        ("delete(k)", "neutral"),
+        ("remove(v)", "neutral"),
+        ("cas(k, old, new)", "neutral"),
+        ("get(k)", "different"),
+        ("poll(k)", "different"),
+        ("delete()", "different"),
+        ("greet(client)", "different"),
+    ],
+)
+def test_a_new_operation_outside_the_mix_counts_if_planc_uses_it(operation, label, tmp_path):
+    plan = PLAN.replace("call admin.members()", "run admin for 9s at 5/s with mix members 100%%")
+    edit = editing("plans/a.plan", "  members()", f'  {operation} POST "/x"\n  members()')
+    assert [found for found, _ in changes(tmp_path, SERVER, edit, plan)] == [label]
+
+
 def test_an_edit_that_only_a_new_scenario_uses_is_neutral(tmp_path):
     plan = PLAN + 'client idle over http on port http {\n  ask() GET "/"\n  timeout 1s\n}\n'
 

@@ -5,6 +5,7 @@ count as failures.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import get_args
 
 from planc import model as m
 from planc.analysis.preflight.checker_needs import meaning_of
@@ -24,7 +25,13 @@ from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.declaration_usage import DeclarationUsage
 from planc.tools.diff.flow_comparison import compare_flows
 from planc.tools.diff.strictness import field
-from planc_vocabulary.operation_verbs import LOCAL_READ, VERBS
+from planc_vocabulary.operation_verbs import (
+    LOCAL_READ,
+    PERSISTENT_VERBS,
+    PUBLISHING_VERBS,
+    VERBS,
+    SoughtVerb,
+)
 from planc_vocabulary.protocols import get_protocol
 
 NOT_CHECKED = stricter_edit_caveats.always(
@@ -32,6 +39,8 @@ NOT_CHECKED = stricter_edit_caveats.always(
 )
 OTHER_ROUTE = stricter_edit_caveats.always("a client no longer stays with one node")
 
+_OF_KEYLESS_DATA = frozenset({*PERSISTENT_VERBS, *PUBLISHING_VERBS, "pop"})
+"""Without a key, these verbs tell planc whether a client's only object can change or be empty."""
 _NEVER: Form = ("=", "bool", False)
 _ROUTE_RANKS = {"leader": 0, "sticky": 1, "any": 2, "each": 2}
 """A rank for the number of nodes that one client's requests reach."""
@@ -100,14 +109,17 @@ def _inherited_rules(operation: m.Operation) -> Iterator[tuple[str, Span]]:
 
 
 def _unnamed_use(differ: Differ, old: m.Client, operation: m.Operation) -> str:
-    """Say how an existing scenario may send an operation that no line names, or return ""."""
-    usage, verb = DeclarationUsage(differ.old), meaning_of(operation).verb
+    """Say how an existing scenario may use an operation that no line names, or return ""."""
+    usage, meaning = DeclarationUsage(differ.old), meaning_of(operation)
+    verb, is_keyless = meaning.verb, "key" not in meaning.roles
     for load in differ.old.declarations.values():
         if isinstance(load, m.Workload) and load.client.key == old.key and usage.of(load.key):
             if not load.mix:
                 return f"the workload `{load.name}` has no `mix`, so it sends every operation"
-            if verb in VERBS:
+            if verb in get_args(SoughtVerb) or (is_keyless and verb in _OF_KEYLESS_DATA):
                 return f"the checks of the workload `{load.name}` may use it as the verb `{verb}`"
+            if "client" in meaning.roles:
+                return f"the role `client` decides where the sessions of `{load.name}` end"
     return ""
 
 

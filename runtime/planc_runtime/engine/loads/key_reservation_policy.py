@@ -17,7 +17,7 @@ from planc_runtime.plan.entities import Client, Operation, Workload
 from planc_runtime.plan.library_loader import declared
 from planc_runtime.workloads.spec import Grants, LoadSpec, Reservation
 from planc_vocabulary.load_rules import FIRST_WRITE, KEPT_DELETES, RESERVED_KEYS, LoadRule
-from planc_vocabulary.operation_verbs import LOCAL_READ
+from planc_vocabulary.operation_verbs import LOCAL_READ, SoughtVerb
 
 _RANGE = 1000
 """Key numbers that are set aside for each run of a load."""
@@ -126,7 +126,7 @@ def is_reserved(key: object, first: int) -> bool:
     return digits.isdecimal() and int(digits) >= first
 
 
-def operation_of(client: Client, verb: str) -> Operation | None:
+def operation_of(client: Client, verb: SoughtVerb) -> Operation | None:
     """Return the client's operation for a verb, preferring the one that is named like the verb."""
     found = [each for each in client.operations.values() if each.meaning.verb == verb]
     return min(found, key=lambda each: (each.name != verb, each.name == LOCAL_READ), default=None)
