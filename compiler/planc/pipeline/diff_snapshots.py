@@ -71,7 +71,7 @@ def snapshots(
     only some. Raise ConfigError if planc.yaml is invalid.
     """
     sides = [Inputs(old_root), Inputs(new_root)]
-    plans = list(files) if files else [_plans(each.root, paths) for each in sides]
+    plans = list(files) if files else [_plans(each.root, old_root, paths) for each in sides]
     trees = old_tree or FolderTree(old_root), FolderTree(new_root)
     checks = CheckFiles(*trees)
     named = _command_files(trees[0], old_root), _command_files(trees[1], new_root)
@@ -87,7 +87,7 @@ def snapshots(
     if files:
         return first, second
     first, second = _with_settings(first, old_root), _with_settings(second, new_root)
-    if not (first.settings.values or first.plans or _plans(old_root)):
+    if not (first.settings.values or first.plans or plans[0]):
         # The settings with which a project adopts planc replace none.
         return replace(first, settings=second.settings), second
     if first.settings.has_coverage_gate and second.settings.has_coverage_gate:
@@ -119,17 +119,18 @@ def snapshot(root: str, paths: Iterable[str]) -> Snapshot:
     return _snapshot(Inputs(root), paths, lambda done: None)
 
 
-def _plans(root: str, paths: Sequence[str] = ()) -> list[str]:
+def _plans(root: str, old_root: str, paths: Sequence[str]) -> list[str]:
     """Return the plans in the plans' folder, or else in the project, and those at some paths.
 
-    That the folder exists says nothing: of a commit, only the files that plans name are extracted.
+    A folder counts only if either version has plans in it. Of a commit, only the files that plans
+    name are extracted, so any other folder may exist on just one side.
     """
-    config = load_config(root)
-    folder = os.path.join(root, config.plans)
+    folder, former = (os.path.join(each, load_config(each).plans) for each in (root, old_root))
+    is_used = os.path.isdir(folder) and (any(plans_below(folder)) or any(plans_below(former)))
     # The root is left out, or a plan that moves out of the folder would still count as a test.
     named = (os.path.join(root, each) for each in paths if each)
     places = [e for e in named if os.path.isdir(e) or (e.endswith(SUFFIX) and os.path.exists(e))]
-    found, _ = find_plans(root, config, [folder if any(plans_below(folder)) else root, *places])
+    found, _ = find_plans(root, load_config(root), [folder if is_used else root, *places])
     return found
 
 
