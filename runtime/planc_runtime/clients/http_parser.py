@@ -110,6 +110,10 @@ class ResponseParser:
             self.expect("GET")
         return response
 
+    def reset(self) -> None:
+        """Discard the data of an incomplete response."""
+        self.expect("GET")
+
     def cut(self) -> HttpResponse | None:
         """Return the response so far, if only the end of the connection could have ended it."""
         try:

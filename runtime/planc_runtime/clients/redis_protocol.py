@@ -36,6 +36,10 @@ class ReplyParser:
 
     def __init__(self) -> None:
         self.keep_alive = True
+        self.reset()
+
+    def reset(self) -> None:
+        """Discard the data of an incomplete reply."""
         self._reader = hiredis.Reader(
             # Its type demands an exception, but hiredis returns the value and never raises it.
             replyError=ErrorString,  # type: ignore[arg-type]

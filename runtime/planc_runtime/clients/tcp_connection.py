@@ -37,6 +37,9 @@ class Parser(Protocol):
         Empty `data` signals the end of the connection.
         """
 
+    def reset(self) -> None:
+        """Discard the data of an incomplete response."""
+
 
 class TcpConnection(asyncio.Protocol):
     """A TCP connection with at most one outstanding request."""
@@ -106,6 +109,8 @@ class TcpConnection(asyncio.Protocol):
         """Close the connection without waiting, because a partitioned peer would never confirm."""
         self.idle = False
         self.on_result = self._fast_handler = None
+        # A closed connection lasts until a garbage collection, which large buffers do not trigger.
+        self.reader.reset()
         if self._timer is not None:
             self._timer.cancel()
         if self._transport is not None:
