@@ -52,7 +52,7 @@ def count_exceptions(
     """Return the most frequent exceptions, each with its count on every node."""
     kinds: dict[tuple[str, str], tuple[LoggedException, Counter[str]]] = {}
     for log in logs:
-        for each in _exceptions_of(log, root):
+        for each in log.scanned(_exceptions_of, root):
             _, nodes = kinds.setdefault((shape_of(each.message), each.place), (each, Counter()))
             nodes[log.node] += 1
     return sorted(kinds.values(), key=lambda each: -each[1].total())[:most]

@@ -44,13 +44,13 @@ def level_of(text: str) -> Level | None:
     if not text or _CONTINUATION.match(text):
         return None
     text = _NO_ERROR.sub("", text)
-    severe, mild, routine = (each.search(text) for each in (_SEVERE, _MILD, _ROUTINE))
+    severe, routine = _SEVERE.search(text), _ROUTINE.search(text)
     stated = _WARNING.search(text) or routine
     if severe:
         return Level.WARNING if stated and stated.start() < severe.start() else Level.ERROR
     if routine and stated is routine:
         return None
-    return Level.WARNING if mild or stated else Level.UNMARKED
+    return Level.WARNING if stated or _MILD.search(text) else Level.UNMARKED
 
 
 def states_fatal_error(text: str) -> bool:

@@ -9,9 +9,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
+from itertools import chain, islice
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 from planc_runtime.checkers.operation_formatting import seconds
 from planc_runtime.history.log_timestamps import LogSizes
@@ -27,6 +28,9 @@ _MAX_LINE_BYTES = 20_000
 _MAX_SHOWN_WIDTH = 300
 _CONTEXT_CHARS = 100
 """The number of characters of a long line that are shown before the match."""
+_MAX_KEPT = 50_000
+"""The most results of a scan that stay in memory. A scan with more is repeated."""
+_Found = TypeVar("_Found")
 _ESCAPES = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]|[\x00-\x08\x0b-\x1f\x7f]")
 
 
@@ -37,6 +41,19 @@ class Log:
     node: str
     path: Path
     noted: LogSizes
+    _scans: dict[Any, list[Any]] = field(
+        default_factory=dict, init=False, repr=False, compare=False
+    )
+
+    def scanned(self, scan: Callable[..., Iterator[_Found]], *options: Any) -> Iterator[_Found]:
+        """Yield the results of `scan(log, *options)`, which each failure of a scenario needs."""
+        if (scan, options) not in self._scans:
+            found = scan(self, *options)
+            first = list(islice(found, _MAX_KEPT + 1))
+            if len(first) > _MAX_KEPT:
+                return chain(first, found)
+            self._scans[scan, options] = first
+        return iter(self._scans[scan, options])
 
 
 @dataclass(frozen=True, slots=True)

@@ -77,7 +77,9 @@ def summarize_errors(
         if (count := (accepted or {}).get(log.node))
         for shape in only_among_first(log, count, unaccepted)
     }
-    lines, texts = _error_lines(logs, any_line), set[str]()
+    lines: Iterator[tuple[Line, Level]]
+    lines = chain.from_iterable(log.scanned(_error_lines, any_line) for log in logs)
+    texts = set[str]()
     if period is not None:
         lines = _within(lines, period, min(since, period[0]), texts)
         since = max(since, period[0]) if since <= period[1] else period[0]
@@ -154,16 +156,15 @@ def _new_errors(lines: Iterator[tuple[Line, Level]], ready: float, since: float)
     ]
 
 
-def _error_lines(logs: Sequence[Log], any_line: bool) -> Iterator[tuple[Line, Level]]:
-    for log in logs:
-        with suppress(OSError):
-            for line, following in pairwise(chain(lines_of(log), [Line("", 0, None, "")])):
-                if following.text.startswith("Traceback ("):
-                    continue  # It only announces the exception.
-                text = _LEADING_TIME.sub("", line.text)
-                level = level_of(text[: 4 * WIDTH])
-                if level is not None and (any_line or level is not Level.UNMARKED):
-                    yield replace(line, text=_without_metadata(text)), level
+def _error_lines(log: Log, any_line: bool) -> Iterator[tuple[Line, Level]]:
+    with suppress(OSError):
+        for line, following in pairwise(chain(lines_of(log), [Line("", 0, None, "")])):
+            if following.text.startswith("Traceback ("):
+                continue  # It only announces the exception.
+            text = _LEADING_TIME.sub("", line.text)
+            level = level_of(text[: 4 * WIDTH])
+            if level is not None and (any_line or level is not Level.UNMARKED):
+                yield replace(line, text=_without_metadata(text)), level
 
 
 def first_error(lines: Iterable[str]) -> str:

@@ -1,7 +1,11 @@
 """The lines of common log formats that a failure quotes, and those that it does not."""
 
+from pathlib import Path
+from unittest import mock
+
 import pytest
 
+from planc_runtime.checkers import logged_errors
 from planc_runtime.checkers.log_patterns import Log
 from planc_runtime.checkers.logged_errors import summarize_errors
 from planc_runtime.history.log_timestamps import LogSizes
@@ -42,3 +46,16 @@ def test_a_repeated_line_without_a_level_counts_only_if_clients_got_errors(tmp_p
     text = "a query is already running\nINFO served\n" * 9 + "listening\n"
     assert quoted(tmp_path, n1=text) == []
     assert quoted(tmp_path, True, n1=text) == ["n1 logged 9 times: a query is already running"]
+
+
+@pytest.mark.parametrize(("kept", "scans"), [(10, 1), (9, 3)])
+def test_the_failures_of_a_scenario_share_one_scan_of_a_log(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, kept: int, scans: int
+) -> None:
+    (path := tmp_path / "n1.log").write_text("ERROR no space\n" * 10)
+    logs = [Log("n1", path, LogSizes())]
+    monkeypatch.setattr("planc_runtime.checkers.log_patterns._MAX_KEPT", kept)
+    with mock.patch.object(logged_errors, "level_of", wraps=logged_errors.level_of) as classified:
+        found = [summarize_errors(logs, tmp_path, ready=0, since=0, healed=0) for _ in range(3)]
+    assert found == [["n1 logged 10 times: ERROR no space"]] * 3
+    assert classified.call_count == 10 * scans
