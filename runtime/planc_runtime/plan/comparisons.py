@@ -7,7 +7,7 @@ string and a number, because its negation would then hold for every system.
 from __future__ import annotations
 
 import operator
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from numbers import Number
@@ -243,6 +243,20 @@ def _any_item(items: Collection[Any], part: Any, matches: Comparison) -> bool:
     if invalid is not None:
         raise invalid
     return False
+
+
+def occurrences(items: Sequence[Any], part: Any) -> int:
+    """Count the items that equal a value, as Python's `list.count` does."""
+    return operator.countOf(_candidates(items, part), part)
+
+
+def first_position(items: Sequence[Any], part: Any) -> int:
+    """Return the position of the first item that equals a value, as Python's `list.index` does."""
+    if len(items) >= LONG_LIST:
+        from planc_runtime.plan.list_index import first_candidate
+
+        return items.index(part, first_candidate(items, part))
+    return items.index(part)
 
 
 def _candidates(items: Collection[Any], part: Any) -> Collection[Any]:

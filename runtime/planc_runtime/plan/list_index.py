@@ -163,13 +163,25 @@ def _required(part: Any, path: Path = ()) -> Iterator[tuple[Path, Any]]:
         yield path, part
 
 
-def candidates(whole: Collection[Any], part: Any) -> Collection[Any]:
-    """Return at least the items that equal a value, or that have all fields of a record."""
+def _narrowed(whole: Collection[Any], part: Any) -> tuple[Sequence[Any], list[int]] | None:
+    """Return the items and the positions of the candidates, or None if no index helps."""
     required = dict(_required(part))
     if not required or (key := key_of(list(required.values()))) is None:
-        return whole
+        return None
     entry = _indexed(whole, tuple(required))
-    return whole if entry.index is None else [entry.items[at] for at in entry.index.positions(key)]
+    return None if entry.index is None else (entry.items, entry.index.positions(key))
+
+
+def candidates(whole: Collection[Any], part: Any) -> Collection[Any]:
+    """Return at least the items that equal a value, or that have all fields of a record."""
+    found = _narrowed(whole, part)
+    return whole if found is None else [found[0][at] for at in found[1]]
+
+
+def first_candidate(items: Sequence[Any], part: Any) -> int:
+    """Return a position before which no item equals a value."""
+    found = _narrowed(items, part)
+    return 0 if found is None else min(found[1], default=len(items))
 
 
 def without_unequal(items: Sequence[Any], path: Path, value: Any) -> Sequence[Any]:

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import Any
 
-from planc_runtime.plan.comparisons import with_type
+from planc_runtime.plan.comparisons import first_position, occurrences, with_type
 from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.expr import Binding, Expr, describe, operand
 from planc_runtime.plan.nodeset import Each, NodeSet, flat
@@ -21,6 +21,7 @@ from planc_vocabulary.decimals import rounded
 from planc_vocabulary.limits import DIGITS, REPEATS, VALUE_SIZE
 
 _CLASSES: Mapping[str, Any] = {"text": str, "list": list | tuple, "record": Mapping}
+_LIST_METHODS = {"count": occurrences, "index": first_position}
 
 
 def _list(values: Any) -> list[Any]:
@@ -137,6 +138,8 @@ def _call_method(name: str, owner: Any, *arguments: Any) -> Any:
         raise Missing(f"nothing has no method `{name}`")
     if not any(isinstance(owner, _CLASSES[each]) for each in METHODS[name].owners):
         raise WrongType(f"`.{name}()` is not defined for {with_type(owner)}")
+    if isinstance(owner, list | tuple):
+        return _LIST_METHODS[name](owner, *arguments)
     if isinstance(owner, str):
         # `startswith` takes its alternatives only as a tuple.
         arguments = tuple(tuple(each) if isinstance(each, list) else each for each in arguments)

@@ -77,6 +77,14 @@ def test_an_index_changes_no_search(is_strict: bool) -> None:
     assert_index_changes_nothing(searches, is_strict=is_strict)
 
 
+def test_the_methods_of_a_long_list_agree_with_python() -> None:
+    items = Random(5).choices(VALUES, k=2 * len(VALUES))
+    for part in VALUES:
+        assert outcome(planc.method(items, "count", part)) == items.count(part)
+        position = outcome(planc.method(items, "index", part))
+        assert position == items.index(part) if part in items else position[0] is Missing
+
+
 @pytest.mark.parametrize("is_strict", [True, False])
 def test_an_index_changes_no_nested_loop(is_strict: bool) -> None:
     rng = Random(2)
@@ -115,6 +123,8 @@ FORMS: dict[str, Callable[[Expr, Expr], Expr]] = {
         "all", each_of(planc.contains(b, planc.record({"id": X["id"]})), a)
     ),
     "absent": lambda a, b: each_of(X, a, planc.is_in(-1 - X["id"], each_of(X["id"], b))) == [],
+    "count": lambda a, b: planc.of_items("all", each_of(planc.method(b, "count", X) == 1, a)),
+    "index": lambda a, b: planc.of_items("all", each_of(planc.method(b, "index", X) == X["id"], a)),
     "aggregate": lambda a, b: planc.of_items("all", each_of(X["id"] <= planc.max_(b["id"]), a)),
     "join": lambda a, b: planc.of_items(
         "all", each_of(planc.of_items("any", each_of(Y["id"] == X["id"], b, name="y")), a)
@@ -137,7 +147,7 @@ def test_a_form_over_two_lists_is_linear(form: str, is_strict: bool) -> None:
             return int(self) == other
 
     def work(size: int) -> None:
-        number = Counted if form == "distinct" else int
+        number = Counted if form in ("distinct", "count", "index") else int
         a, b = ([{"id": number(i), "tag": f"t{i // 2}"} for i in range(size)] for _ in "ab")
         assert outcome(FORMS[form](let("a", a), let("b", b)), is_strict=is_strict) is True
 
