@@ -14,6 +14,7 @@ from planc_vocabulary.phrases import first_few
 from planc_vocabulary.phrases import plural as plural
 
 _LONGEST_VALUE = 60
+_CHECKSUM_DIGITS = 6
 _LONGEST_LIST = 4
 _MAX_LISTED = 5
 _READS, _WRITES = names_of("read") | {"final_read"}, names_of("write")
@@ -43,8 +44,14 @@ def value_text(value: Any) -> str:
     text = text.replace("\n", "\\n") or "''"
     if len(text) <= _LONGEST_VALUE:
         return text
-    ending = f"…#{zlib.crc32(text.encode()) % 0x1000000:06x}"
+    ending = f"…#{zlib.crc32(text.encode()) % 16**_CHECKSUM_DIGITS:0{_CHECKSUM_DIGITS}x}"
     return text[: _LONGEST_VALUE - len(ending)] + ending
+
+
+def looks_alike(one: str, other: str) -> bool:
+    """Return whether `value_text` cuts one of two strings, and shows the same start of both."""
+    shown = _LONGEST_VALUE - len("…#") - _CHECKSUM_DIGITS
+    return max(len(one), len(other)) > _LONGEST_VALUE and one[:shown] == other[:shown]
 
 
 def list_some(elements: Iterable[Any]) -> str:

@@ -16,9 +16,9 @@ from itertools import zip_longest
 from typing import Any
 
 from planc_runtime.interfaces.text_conversion import bytes_text
-from planc_runtime.plan.comparisons import STRICT, NodeTexts
-from planc_runtime.plan.compound_expr import Both, Call, Negate
-from planc_runtime.plan.expr import Binary, Expr, Field, Var, describe, value_of
+from planc_runtime.plan.comparisons import STRICT, NodeTexts, Range
+from planc_runtime.plan.compound_expr import Between, Both, Call, Negate
+from planc_runtime.plan.expr import Binary, Expr, Field, Var, describe, subexpressions, value_of
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.patterns import python_pattern
 from planc_runtime.plan.scope import Missing, Scope
@@ -61,6 +61,31 @@ def evidence_lines(condition: Expr, scope: Scope, *, is_pass: bool = False) -> I
                 case Call(name="same", arguments=(listed,)) if not is_pass:
                     summary = _diff_list(listed, scope, is_long=is_long)
     yield from [summary] if summary else lines
+    if is_long and not (is_pass or summary):
+        yield from _repeated_items(condition, scope)
+
+
+def _repeated_items(condition: Expr, scope: Scope) -> Iterator[str]:
+    """Name the items that a `distinct` has removed from a long list."""
+    for part in subexpressions(condition):
+        if not (isinstance(part, Call) and part.name == "distinct"):
+            continue
+        try:
+            items = value_of(part.arguments[0], scope)
+        except Missing:
+            continue
+        if not (isinstance(items, list | tuple) and _any_long(items)):
+            continue
+        keys = list(map(_frozen, items))
+        counts, by_key = Counter(keys), dict(zip(keys, items, strict=True))
+        repeated = [
+            f"{shorten(show(by_key[key]), _SHORT)} ({count:,} times)"
+            for key, count in counts.items()
+            if count > 1
+        ]
+        if repeated:
+            name = _name(part.arguments[0], "the list")
+            yield f"{name} repeated {first_few(repeated, _MAX_LISTED)}"
 
 
 def hidden_difference(one: str, left: Any, other: str, right: Any) -> str:
@@ -109,11 +134,21 @@ def _diff_operands(compared: Binary, scope: Scope, *, is_long: bool) -> str | No
     left, right = value_of(compared.left, scope), value_of(compared.right, scope)
     one, other = _name(compared.left, "(left side)"), _name(compared.right, "(right side)")
     is_equality = compared.symbol in ("==", "!=")
+    if is_equality:
+        left, right = _range_as_list(left, right), _range_as_list(right, left)
     if not (is_equality and is_long and _same_shape(left, right) and _any_long(left, right)):
         return hidden_difference(one, left, other, right)
     if left == right or _frozen(left) == _frozen(right):
         return f"{one} and {other} were both {show(left)}"
     return _difference(one, left, other, right)
+
+
+def _range_as_list(value: Any, other: Any) -> Any:
+    """List the numbers of a range that is compared with a list, unless it has far more of them."""
+    numbers = value.whole_numbers() if isinstance(value, Range) else None
+    if numbers is None or not isinstance(other, list | tuple) or numbers[2 * len(other) :]:
+        return value
+    return list(numbers)
 
 
 def _diff_list(listed: Any, scope: Scope, *, is_long: bool) -> str | None:
@@ -150,7 +185,8 @@ def _of_node(path: Expr, name: str) -> Expr:
 def _name(side: Any, otherwise: str) -> str:
     """Return the plan's name for a value, or `otherwise` if the value is a literal."""
     description = describe(side)
-    return otherwise if description.startswith(("[", "{", '"')) else description
+    is_literal = isinstance(side, Range | Between) or description.startswith(("[", "{", '"'))
+    return otherwise if is_literal else description
 
 
 def _any_long(*values: Any) -> bool:

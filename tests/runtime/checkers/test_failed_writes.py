@@ -45,3 +45,26 @@ def test_a_mismatched_cas_explains_only_a_later_read(began, is_cause):
     )
     verdict = HISTORY_CHECKS["linearizable"](operations, options={}, budget=Budget())
     assert ("was reported as failed" in verdict.measured) == is_cause
+
+
+@pytest.mark.parametrize(
+    ("seen", "words"),
+    [
+        (
+            "a" * 500 + "#" + "a" * 499,
+            "its 1,000 characters share only the first 500 with the 1,000",
+        ),
+        ("a" * 55, "its 55 characters share only the first 55 with the 1,000"),
+        ("b" * 1000, ""),
+    ],
+    ids=["changed", "cut", "unrelated"],
+)
+def test_a_long_value_that_looks_like_a_written_one_shows_its_difference(seen, words):
+    operations = history(
+        op(1, "write", "x", "a" * 1000, at=(0, 1)),
+        op(1, "write", "y", seen, at=(2, 3)),
+        op(2, "read", "x", at=(4, 5), value=seen),
+    )
+    verdict = HISTORY_CHECKS["linearizable"](operations, options={}, budget=Budget())
+    assert verdict.result is Result.FAILED
+    assert verdict.measured.partition("; ")[2].partition(" of the written")[0] == words

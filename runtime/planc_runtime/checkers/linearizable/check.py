@@ -116,9 +116,9 @@ def _earliest_of_all(
 
 def _failure(model: Model, found: Violation, history: History) -> Verdict:
     if found.unwritten is not None:
-        from planc_runtime.checkers.linearizable.failed_writes import with_failed_write
+        from planc_runtime.checkers.linearizable.failed_writes import with_likely_write
 
-        found = with_failed_write(model, found, history)
+        found = with_likely_write(model, found, history)
     against = found.against
     return violated(
         _WANTED,

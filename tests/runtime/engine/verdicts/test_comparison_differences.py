@@ -92,6 +92,21 @@ def test_other_conditions_also_report_the_first_difference(play: Any) -> None:
     assert ", but status(n2)." in nodes
 
 
+def test_a_long_list_shows_its_duplicate(play: Any) -> None:
+    a = f"planc.let('a', {[*LONG[:-1], 7]})"
+    repeated, missing, of_range, far = expected(
+        play,
+        f"planc.count(planc.distinct({a})) == 100",
+        f"planc.count(planc.distinct(planc.let('b', {LONG}))) == 101",
+        f"{a} == planc.between(0, 99)",
+        f"{a} == planc.between(0, 10**12)",
+    )
+    assert repeated.endswith("; a repeated 7 (2 times)")
+    assert "repeated" not in missing
+    assert of_range == "a[99] was 7, but (right side)[99] was 99"
+    assert far.startswith("a was [0, 1, ")
+
+
 def test_a_search_in_a_long_text_shows_the_line_that_matched(play: Any) -> None:
     text = "banner\n" * 50 + "elected in term 7\nmore"
     log = f"planc.let('out', {text!r})"
