@@ -56,7 +56,7 @@ class Limit:
 
 
 # fmt: off
-NODES = Limit("the number of nodes", 10_000,
+NODES = Limit("the number of nodes", 1_000,
               "`nodes`, `spare`: all clusters of a scenario; `hunt.vary`", "use fewer nodes")
 LOCAL_NODES = Limit("the number of nodes on `local`", 254, "all clusters of a scenario",
                     "use fewer nodes, or run the scenario on `sim`")
@@ -69,7 +69,7 @@ RATE = Limit("the rate", 10_000_000, "`rate`, `run ... at`",
 KEYS = Limit("the number of keys", 10**12, "`keys ... uniform`, `sequential`", "use fewer keys")
 RANKED_KEYS = Limit("the number of ranked keys", 10_000_000, "`keys ... zipf`, `latest`",
                     "use fewer keys, or `uniform`, which needs no table of ranks")
-OPERATIONS = Limit("the number of operations", 1_000_000_000,
+OPERATIONS = Limit("the number of operations", 10_000_000,
                    "`operations`; rate times duration of a `run`",
                    "lower `operations`, the rate or the duration: every operation is recorded")
 VALUE_SIZE = Limit("the size of a value", 2**30, "a string that `*` or a method builds",
@@ -79,9 +79,9 @@ LOAD_VALUE_SIZE = Limit("the size of a load's value", 2**25, "`values size`",
 REPLY_SIZE = Limit("the size of a reply", 2**26,
                    "a response, also decompressed; a message; a query's rows; a request to a mock",
                    "ask for less data at once, as with pages", "size")
-BYTES_IN_FLIGHT = Limit("the size of all values in flight", 2**36, "`clients` times `values size`",
+BYTES_IN_FLIGHT = Limit("the size of all values in flight", 2**30, "`clients` times `values size`",
                         "use fewer clients or smaller values", "size")
-BYTES_WRITTEN = Limit("the size of all values of the run", 2**46,
+BYTES_WRITTEN = Limit("the size of all values of the run", 2**34,
                       "operations times `values size`",
                       "use fewer operations or smaller values", "size")
 TRANSACTION_STEPS = Limit("the number of steps of a transaction", 100_000, "`steps`",
@@ -99,7 +99,7 @@ BANDWIDTH = Limit("the bandwidth", 1e14, "`links ... rate`, `limit links`",
                   "use a lower bandwidth, or leave the links unlimited", "bandwidth")
 MEMORY = Limit("the memory size", 2**50, "`limit memory`; `recheck --memory`",
                "use a smaller size", "size")
-FLIPPED_BITS = Limit("the number of flipped bits", 10_000_000, "`flip N bits`", "flip fewer bits")
+FLIPPED_BITS = Limit("the number of flipped bits", 100_000, "`flip N bits`", "flip fewer bits")
 REPEATS = Limit("the number of repetitions", 10_000_000,
                 "`repeat N times`, `explore for N steps`; ranges and comprehensions",
                 "repeat less often, or use a workload to send many requests")
@@ -116,7 +116,7 @@ STATEMENTS = Limit("the number of statements to execute", 100_000_000,
 CASES = Limit("the number of tests of the scenario", 100_000,
               "rows of `cases` times the values of each `for` of a scenario",
               "use fewer values, or loop inside the scenario")
-TESTS = Limit("the number of tests of the plan", 1_000_000, "all scenarios of a plan",
+TESTS = Limit("the number of tests of the plan", 100_000, "all scenarios of a plan",
               "split the plan, or loop inside the scenarios")
 CONSTANT_SIZE = Limit("the size of the value", 2**24,
                       "`let`, `set`, comprehensions: characters and items, with all names expanded",

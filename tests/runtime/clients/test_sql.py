@@ -15,6 +15,7 @@ import pytest
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, connect
+from planc_runtime.clients.errors import ReplyTooLarge
 from planc_runtime.clients.spec import Queries, Scope, Statement, TransactionSteps
 from planc_runtime.clients.sql_driver import bind_parameters
 from planc_runtime.errors import CannotRun
@@ -108,6 +109,16 @@ def test_a_constraint_violation_is_a_definite_failure(file: str) -> None:
     assert [reply.outcome for reply in twice] == [Outcome.OK, Outcome.FAIL, Outcome.OK]
     assert "UNIQUE" in str(twice[1].error)
     assert twice[2].value == 1
+
+
+def test_rows_above_the_reply_limit_have_an_unknown_outcome(
+    file: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("planc_runtime.clients.sql_driver.MAX_REPLY", 100)
+    writes = [("append", ("large", "v" * 101)), ("append", ("small", "v" * 100))]
+    *_, large, small = ask([*writes, ("read", ("large",)), ("read", ("small",))], database=file)
+    assert (large.outcome, large.error) == (Outcome.UNKNOWN, ReplyTooLarge.word)
+    assert small.value == "v" * 100
 
 
 def test_a_query_sees_the_rows_of_the_one_before(file: str) -> None:

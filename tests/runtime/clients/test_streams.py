@@ -21,7 +21,7 @@ from websockets.asyncio.server import ServerConnection, serve
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint
 from planc_runtime.clients.connect import transport_of
-from planc_runtime.clients.errors import Rejected
+from planc_runtime.clients.errors import Rejected, ReplyTooLarge
 from planc_runtime.clients.sse_parser import EventParser
 from planc_runtime.clients.subscriber import Subscriber
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -304,6 +304,27 @@ def test_requests_have_their_outcomes_and_are_sent_once() -> None:
         ("fail", "stream refused: 403"),
     ]
     assert seen == ["connection", "a", "busy", "close", "connection", "b"]
+
+
+def test_a_message_above_the_reply_limit_has_an_unknown_outcome(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("planc_runtime.clients.websocket.MAX_REPLY", 100)
+    say = planc.operation("say", ("word",), planc.http("SEND", "/", body=WORD), TEXT)
+
+    async def double(socket: ServerConnection) -> None:
+        async for word in socket:
+            await socket.send([word, word])
+
+    async def outcomes() -> list[tuple[str, str | None]]:
+        async with serve(double, "127.0.0.1", 0) as server:
+            port = server.sockets[0].getsockname()[1]
+            async with connected(client_spec("websocket", say), port) as connection:
+                replies = [await connection.invoke("say", ("x" * n,)) for n in (50, 50, 51, 1)]
+        return [(reply.outcome.value, reply.error) for reply in replies]
+
+    ok = ("ok", None)
+    assert asyncio.run(outcomes()) == [ok, ok, ("unknown", ReplyTooLarge.word), ok]
 
 
 def test_a_dialogue_reads_stomp_frames_sends_heartbeats_and_hides_no_message() -> None:

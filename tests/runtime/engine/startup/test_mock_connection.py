@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import dataclasses
 import gzip
 import socket
 import zlib
@@ -9,7 +10,8 @@ from http.client import HTTPConnection
 
 import pytest
 
-from planc_runtime.engine.startup.mock_connection import MockConnection, Response
+from planc_runtime.engine.startup.mock_connection import MockConnection, RequestTooLarge, Response
+from planc_vocabulary.limits import REPLY_SIZE
 
 
 def converse(client):
@@ -52,6 +54,19 @@ def test_some_responses_have_no_body(first):
     _, answer = converse(sending(f"{first} HTTP/1.1\r\n\r\nGET /200 HTTP/1.1\r\n\r\n".encode()))
 
     assert (answer.count(b"HTTP/1.1 "), answer.count(b"body")) == (2, 1)
+
+
+def test_a_request_above_the_reply_limit_is_refused(monkeypatch):
+    small = dataclasses.replace(REPLY_SIZE, most=100)
+    monkeypatch.setattr("planc_runtime.engine.startup.mock_connection.REPLY_SIZE", small)
+
+    def posting(size):
+        return sending(b"POST /200 HTTP/1.1\r\nContent-Length: %d\r\n\r\n" % size + b"x" * size)
+
+    [request], _ = converse(posting(100))
+    assert request["text"] == "x" * 100
+    with pytest.raises(RequestTooLarge, match="larger than 100B"):
+        converse(posting(101))
 
 
 def test_a_client_keeps_its_connection():
