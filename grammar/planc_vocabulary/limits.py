@@ -110,7 +110,7 @@ GENERATED = Limit("the number of generated values", 1_000_000, "`for X in N valu
                   "generate fewer values, and run more seeds with `--repeat`")
 SEARCH_RANGE = Limit("the size of the range", 10**12, "`for X in A..B find largest`",
                      "search a narrower range")
-STATEMENTS = Limit("the number of statements to execute", 100_000_000,
+STATEMENTS = Limit("the number of statements to execute", 10_000_000,
                    "the product of nested loops, `every` intervals and declared faults",
                    "repeat less often, or nest fewer loops")
 CASES = Limit("the number of tests of the scenario", 100_000,

@@ -47,8 +47,9 @@ A duration, or a number of repetitions or runs, takes time in proportion to its 
 limit, that can be hours even on `sim`.
 
 The host may set lower bounds. Each operation takes up to 1 kB of memory, and its arguments stay
-there too. A value in flight takes several times its size, and each process of `-n` takes about
-100 MB. Before Linux 5.0, more than 30 nodes on `local` need larger neighbour tables (`gc_thresh3`).
+there too. A value in flight takes several times its size, each executed `expect` about 10 kB, and
+each process of `-n` about 100 MB. Before Linux 5.0, more than 30 nodes on `local` need larger
+neighbour tables (`gc_thresh3`).
 
 | amount | limit | applies to |
 | --- | --- | --- |

@@ -113,6 +113,7 @@ def test_a_larger_amount_is_rejected(limit: Limit, text: str, found: Found) -> N
     [
         load("clients 10000\nrate 1000/s\nkeys 1000000000 uniform", "run w for 2h"),
         load("rate 100/s\nvalues size 1KiB", "run w for 24h"),
+        steps('over 24h { repeat every 10ms { call kv.read("a") } }'),
         load("rate 1000000/s\noperations 1000", "run w for 1h"),
         load("rate 1/s to 10000000/s over 1000h", "run w for 1min"),
         # The highest rate and the longest time are in different rows.
