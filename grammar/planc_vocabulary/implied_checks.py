@@ -162,7 +162,7 @@ LOAD_IS_SERVED = ImpliedCheck(
         *(Kind.WORKLOAD_IDLE, Kind.WORKLOAD_UNANSWERED, Kind.WORKLOAD_REJECTED),
         *(Kind.MISSING_COLUMN, Kind.KEY_NEVER_FOUND, Kind.SESSION_LOST, Kind.UNDECODABLE),
     ),
-    "replies.md",
+    "passes.md#each-operation-works-before-the-first-fault",
     can_fail=False,
 )
 LOAD_IS_ON_TIME = ImpliedCheck(

@@ -61,7 +61,6 @@ SIMULATED = {
     "docs/reference/properties.md",
     "docs/reference/python.md",
     "docs/reference/recovery.md",
-    "docs/reference/replies.md",
     "docs/reference/statements.md",
     "docs/reference/streams.md",
     "docs/reference/tcp.md",

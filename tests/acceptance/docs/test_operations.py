@@ -11,7 +11,8 @@ PAGE = Path(__file__).parents[3] / "docs/reference/operations.md"
 
 
 def rows() -> dict[str, list[str]]:
-    lines = (line for line in PAGE.read_text("utf-8").splitlines() if line.startswith("| `"))
+    _, tables = PAGE.read_text("utf-8").split("\n## Operations\n")
+    lines = (line for line in tables.splitlines() if line.startswith("| `"))
     cells = ([cell.strip() for cell in line.strip("|").split("|")] for line in lines)
     return {first.strip("`"): rest for first, *rest in cells}
 

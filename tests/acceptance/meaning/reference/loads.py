@@ -1,4 +1,4 @@
-"""The requests of a `run`, by clients.md and replies.md, and the record of runs and faults.
+"""The requests of a `run`, by clients.md and http.md, and the record of runs and faults.
 
 A load sends its first request at its start, and the others evenly spaced. It has one operation,
 because the manual does not say in which order a `mix` is drawn.

@@ -1,6 +1,6 @@
 """Reuse of the results of `setup` commands across runs.
 
-docs/reference/set-ups.md says when a copy of the node's directory replaces a command.
+docs/reference/services.md#reusing-a-setup says when a copy of a node's directory replaces one.
 
 The key is a hash of the arguments, the environment, the directory before the command, the node's
 name and address, and the user. It has placeholders for the node's directory and `TMPDIR`, and with
