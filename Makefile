@@ -101,8 +101,8 @@ lint: $(VENV)/.for-test
 renew: $(VENV)/.for-test
 	$(BIN)/python -m planc_grammar.build
 	$(EDITOR_FILES) || { $(MAKE) $(BIN)/tree-sitter && $(EDITOR_FILES); }
-	for source in planc_grammar planc.lint planc.vocabulary planc.vocabulary.backends \
-	    planc.vocabulary.functions planc.diagnostics.codes; do \
+	for source in planc_grammar planc.vocabulary planc.vocabulary.backends \
+	    planc.vocabulary.functions; do \
 	    $(BIN)/python -m $$source.reference docs/reference || exit 1; done
 	$(BIN)/python -m planc.vocabulary.incident_library runtime/planc_libraries
 	$(BIN)/python -m planc.pipeline.bundled_modules

@@ -1,8 +1,8 @@
 """Table of the excuses: the rules by which planc passes a line that an observation contradicts.
 
 A healthy system needs each of them, but each can also hide a bug. A result that passes only because
-of one therefore stores an `Excused`, which every report prints. `planc explain` and the manual
-describe the rows. The check of the recovery has its own rows in `recovery_exemptions`.
+of one therefore stores an `Excused`, which every report prints. `planc explain` describes the
+rows. The check of the recovery has its own rows in `recovery_exemptions`.
 """
 
 from __future__ import annotations

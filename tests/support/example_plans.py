@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from planc.lint.example_fixture import HEAD, LIBRARY
 from planc_grammar.reference import Entry
+from support.lint_preamble import HEAD, LIBRARY
 
 CONTEXTS = {
     "file": "{}\n",

@@ -43,7 +43,7 @@ class Contradiction:
 
     text: str
     excuses: Collection[str] = ()
-    """The excuses of docs/reference/excuses.md of which any covers it, if it is printed."""
+    """The names of the excuses of which any covers it, if it is printed."""
 
 
 @dataclass(frozen=True)

@@ -1,19 +1,17 @@
-"""The manual and `planc explain` describe each row of the table of excuses."""
+"""`planc explain` lists and describes each row of the table of excuses."""
 
 import pytest
 
 from planc.cli.output.word_help import explain_word
 from planc_vocabulary.excuses import EXCUSES
 from planc_vocabulary.recovery_exemptions import EXEMPTIONS
-from support.documents.blocks import ROOT
-
-PAGE = (ROOT / "docs/reference/excuses.md").read_text("utf-8")
 
 
-def test_the_manual_has_the_rows_of_the_table():
-    rows = "".join(f"| {e.name} | {e.rule} | {e.stricter} |\n" for e in EXCUSES)
+def test_the_page_on_excuses_is_printed_with_all_of_them():
+    text = explain_word("excuses")
 
-    assert f"| --- | --- | --- |\n{rows}\n" in f"{PAGE}\n"
+    assert text.startswith("# Excuses")
+    assert [each.name for each in EXCUSES if f"**{each.name}.** {each.rule}" not in text] == []
 
 
 def test_a_name_identifies_one_rule():

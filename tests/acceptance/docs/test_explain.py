@@ -6,6 +6,8 @@ import pytest
 
 from planc.cli.main import main
 from planc.cli.output import word_help
+from planc.diagnostics import all_codes
+from planc.lint import all_rules
 from planc.manual.pages import all_pages, all_sections, page_name, section_at
 from planc.vocabulary import FUNCTIONS, HISTORY_PROPERTIES
 from planc_grammar.keywords import load_keywords
@@ -39,6 +41,7 @@ def explain(capsys, tmp_path, monkeypatch):
         ("advisory", ["## Glossary"]),
         ("--lf", ["`--lf`"]),
         ("after scenario", ["In detail: `after scenario`"]),
+        ("lint", ["## planc lint", "allow fixed-seed"]),
         ("codes", ["PLC0101"]),
     ],
 )
@@ -64,6 +67,14 @@ def test_every_keyword_is_shown_in_an_example(monkeypatch):
 
 def test_every_property_is_defined():
     assert [name for name in HISTORY_PROPERTIES if name not in word_help.explain_word(name)] == []
+
+
+def test_every_code_and_lint_rule_is_listed_and_explained(explain):
+    codes = [*all_codes().values(), *(rule.code() for rule in all_rules().values())]
+    listed = [line.split()[1] for line in explain("codes").splitlines()]
+
+    assert listed == [code.name for code in codes]
+    assert [code.name for code in codes if code.explain not in explain(code.name)] == []
 
 
 def test_any_other_text_is_searched_for(explain):

@@ -11,7 +11,7 @@ from support.documents.page_runner import PageRunner
 
 
 @pytest.mark.process
-@pytest.mark.parametrize("name", ["diagnostics.md", "functions.md", "limits.md", "lint.md"])
+@pytest.mark.parametrize("name", ["functions.md", "limits.md"])
 def test_the_first_example_has_the_shown_output(name: str, tmp_path: Path) -> None:
     plan, console, *_ = read(name, (ROOT / "docs/reference" / name).read_text("utf-8"))
     runner = PageRunner(tmp_path)

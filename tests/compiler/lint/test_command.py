@@ -12,8 +12,8 @@ import pytest
 
 from planc.cli.main import main
 from planc.lint import plugins
-from planc.lint.example_fixture import LIBRARY
 from support.example_plans import plan_of
+from support.lint_preamble import LIBRARY
 
 BAD = plan_of("""let patience = 5s
 

@@ -14,11 +14,11 @@ from tests.compiler.lint.test_cases import CASES, NAMES
 
 from planc.config.coverage_catalogue_reader import rows_in
 from planc.lint import Selection, all_rules
-from planc.lint.example_fixture import LIBRARY
 from planc.pipeline.diff_snapshots import snapshot
 from planc.pipeline.lint_driver import apply_fixes, lint_files
 from planc.tools.diff import Verdict, compare
 from planc.tools.format import format_source
+from support.lint_preamble import LIBRARY
 from support.plans import plan_texts
 
 QUICK = settings(max_examples=60, deadline=None, suppress_health_check=list(HealthCheck))

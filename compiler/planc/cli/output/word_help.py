@@ -9,7 +9,7 @@ from planc.manual.definitions import sections_about, sections_named, sections_wi
 from planc.manual.pages import Section, all_pages, section_at, with_subsections
 from planc.manual.plain_text import render, sections_linked_in, without_markup
 from planc.tools.keyword_docs import entries_of
-from planc.tools.show.checklist_terms import explain_term, name_in
+from planc.tools.show.checklist_terms import excuse_terms, explain_term, name_in
 from planc.vocabulary import FUNCTIONS, HISTORY_PROPERTIES, MEASURES
 from planc_grammar.keywords import load_keywords
 from planc_grammar.reference import MARK, read_pages
@@ -60,6 +60,9 @@ def explain_word(query: str) -> str:
     parts = [f"# {name}\n\n{term}"] if term else []
     if sections:
         parts.append(_text_of(sections, further))
+    if section_at("excuses") in sections:
+        parts.append("## All excuses\n")
+        parts += (f"**{each.name}.** {each.text}\n" for each in excuse_terms())
     return "\n".join(parts)
 
 
@@ -91,7 +94,8 @@ def foreign_meanings(word: str) -> list[str]:
 def _defining(name: str) -> tuple[list[Section], list[Section]]:
     """Return the sections to print for a word, and the further ones that also define it."""
     word = "latency" if _PERCENTILE.fullmatch(name) else name.lower()
-    named, with_row = sections_named(word), list(sections_with_row(word))
+    named = sections_named(word) or sections_named(f"planc {word}")
+    with_row = list(sections_with_row(word))
     page = section_at(name)
     own = [page] if page else named[:_MAX_PRINTED]
     printed = [part for each in own for part in with_subsections(each)]

@@ -96,10 +96,14 @@ def all_terms() -> Iterator[Term]:
     for each in EXEMPTIONS:
         text = f"{each.condition} The check of the recovery then leaves out {each.scope}."
         yield Term(each.name, text, "recovery.md#when-recovery-is-not-checked")
+    yield from excuse_terms()
+    yield from _terms_of_tags(VERDICT_TAGS)
+
+
+def excuse_terms() -> Iterator[Term]:
     for excuse in excuses.EXCUSES:
         text = f"{excuse.rule} A stricter test uses {excuse.stricter}."
         yield Term(excuse.name, text, "excuses.md")
-    yield from _terms_of_tags(VERDICT_TAGS)
 
 
 def _terms_of_tags(tags: Mapping[str, VerdictTag]) -> Iterator[Term]:

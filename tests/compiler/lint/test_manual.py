@@ -1,11 +1,10 @@
-"""Tests that the lint reference page is current and that its examples work."""
+"""The manual's examples of `planc lint` work."""
 
 from __future__ import annotations
 
 import re
 import sys
 from pathlib import Path
-from textwrap import dedent
 from types import ModuleType
 
 import pytest
@@ -14,16 +13,9 @@ from tests.compiler.lint.conftest import Lint
 from planc.config.validation import read
 from planc.diagnostics import all_codes
 from planc.lint import Rule, all_rules
-from planc.lint.reference import NAME, page
 from support.example_plans import plan_of
 
-DOCS = Path(__file__).parents[3] / "docs/reference"
-
-
-def test_the_page_is_current() -> None:
-    current = (DOCS / NAME).read_text("utf-8")
-
-    assert current == page(), "python -m planc.lint.reference docs/reference"
+PAGE = Path(__file__).parents[3] / "docs/command-line.md"
 
 
 def test_no_rule_has_the_name_of_a_diagnostic() -> None:
@@ -31,8 +23,9 @@ def test_no_rule_has_the_name_of_a_diagnostic() -> None:
     assert not {code.name for code in all_codes().values()} & set(all_rules())
 
 
-def block(language: str) -> str:
-    found = re.search(rf"```{language}\n(.*?)```", page(), re.DOTALL)
+def block(opening: str) -> str:
+    section = PAGE.read_text("utf-8").partition("\n## planc lint\n")[2]
+    found = re.search(rf"```{opening}\n(.*?)```", section, re.DOTALL)
     assert found
     return found.group(1)
 
@@ -47,7 +40,7 @@ def test_the_settings_can_be_read() -> None:
 def test_the_custom_rule_example_works(monkeypatch: pytest.MonkeyPatch) -> None:
     module = ModuleType("our_rules")
     monkeypatch.setitem(sys.modules, "our_rules", module)
-    exec(compile(block("python"), NAME, "exec"), module.__dict__)
+    exec(compile(block('python title="our_rules.py"'), PAGE.name, "exec"), module.__dict__)
     rule = module.check
 
     assert isinstance(rule, Rule)
@@ -55,10 +48,8 @@ def test_the_custom_rule_example_works(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_the_allow_example_is_a_valid_plan(lint: Lint) -> None:
-    found = re.search(r"\n(    scenario .*?\n    }\n)", page(), re.DOTALL)
-    assert found
-    body = dedent(found.group(1)).replace("}", "  over 1s {\n    crash n1\n  }\n"
-                                          "  eventually within 5s  n1.running\n}")  # fmt: skip
+    steps = "over 1s {\n  crash n1\n}\neventually within 5s  n1.running"
+    body = f'scenario "a kept seed" {{\n{block("plan")}{steps}\n}}'
     linted = lint(plan_of(body), "fixed-seed", "unused-allow")
 
     assert not linted.errors

@@ -1,9 +1,4 @@
-"""Shared plan preamble and library that complete the example snippets of the lint rules into valid
-plans.
-
-Each example is appended to this start. The tests run every example, and the documentation shows the
-fixture once.
-"""
+"""The start of a plan, and its library, that the examples of the lint rules continue."""
 
 from __future__ import annotations
 
