@@ -41,13 +41,18 @@ def keywords_in_fragment(fragment: str) -> set[str]:
     """Return the keywords of a text in each place where it can start a form. Prose has none."""
     found: set[str] = set()
     for before in _CONTEXTS:
-        source = SourceFile("x.plan", before + fragment)
-        lexer = RecordingLexer(source, 0, len(source.text))
-        with suppress(_Stopped):
-            LalrParser(lexer, TreeBuilder(source, []), "file").run(_stop)
-        if lexer.start >= len(source.text):
-            found |= _keywords(each for each in lexer.tokens if each.start >= len(before))
+        tokens = tokens_of_beginning(before + fragment) or ()
+        found |= _keywords(each for each in tokens if each.start >= len(before))
     return found
+
+
+def tokens_of_beginning(text: str) -> list[Token] | None:
+    """Return the tokens of a text with which a file can begin, and None for any other text."""
+    source = SourceFile("x.plan", text)
+    lexer = RecordingLexer(source, 0, len(text))
+    with suppress(_Stopped):
+        LalrParser(lexer, TreeBuilder(source, []), "file").run(_stop)
+    return lexer.tokens if lexer.start >= len(text) else None
 
 
 class _Stopped(Exception):
