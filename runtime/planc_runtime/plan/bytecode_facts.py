@@ -158,8 +158,8 @@ def _is_on_measures(condition: Term) -> bool:
 def _has_flow_check(workload: Workload) -> bool:
     return any(
         isinstance(step, FlowExpect)
-        for name, operation in workload.client.operations.items()
-        if isinstance(operation.action, Flow) and (not workload.mix or workload.mix.get(name))
+        for operation in workload.sent.values()
+        if isinstance(operation.action, Flow)
         for step in operation.action.steps
     )
 

@@ -381,6 +381,13 @@ class Workload:
         """The prefix of the workload's keys. Workloads with the same prefix share their keys."""
         return (self.keys and self.keys.name) or self.name
 
+    @property
+    def sent(self) -> dict[str, Operation]:
+        """The operations with a share of the mix, or all of them if there is no mix."""
+        declared = self.client.operations
+        names = [name for name, share in self.mix.items() if share] if self.mix else declared
+        return {name: declared[name] for name in names if name in declared}
+
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Suite:

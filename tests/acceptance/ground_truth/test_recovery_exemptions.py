@@ -7,7 +7,7 @@ import pytest
 from planc.cli.main import main
 from planc_vocabulary import recovery_exemptions as table
 
-from .recovery_cases import ROLES, WORKS_AGAIN, Case, has_not_recovered, report
+from .recovery_cases import ROLES, WORKS_AGAIN, Case, cluster, has_not_recovered, report
 from .runner import verdict_and_reason
 from .test_after_faults import CRASH, POLL, jobs
 
@@ -26,6 +26,11 @@ PAGES = Case(
 )
 MORTAL = Case(nodes=2, service="mortal", client='quit() POST "/exit"')
 RACE = Case("breaks=write race=30", timeline="", stress="on", after="expect ready(store)")
+WITH_WORKER = RUINED.plus(
+    others=cluster("worker", "", settings="depends on store"),
+    client="reread(k) flow {\n call read(k)\n }",
+)
+"""Only a flow may wait for a worker, and the mix has none."""
 EXIT = "at 3s call api.quit() on store.n2"
 EXPECTS_500 = 'expect call api.read("a") on store.{} has code == 500'
 SECOND_CRASH = "at 4500ms crash store.n1 for 100ms"
@@ -54,6 +59,7 @@ EXAMPLES = {
         "crash db.n1",
         {
             "another node": PAIR.plus(timeline="at 3s crash store.n2 for good"),
+            "a worker": WITH_WORKER.plus(timeline="at 3s crash worker.n1 for good"),
             "until the block ends": APP.plus(timeline="at 2s crash db.n1"),
             "started again": replace(
                 RUINED, timeline="at 2s crash store.n1 for good", after="start store.n1"

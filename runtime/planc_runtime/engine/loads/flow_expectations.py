@@ -28,8 +28,8 @@ from planc_runtime.plan.flows import Flow, FlowExpect, FlowWhen
 
 def sent_flows(workload: Workload) -> Iterator[tuple[str, Flow]]:
     """Yield each flow in a workload's mix, with its name."""
-    for name, operation in workload.client.operations.items():
-        if isinstance(operation.action, Flow) and (not workload.mix or workload.mix.get(name)):
+    for name, operation in workload.sent.items():
+        if isinstance(operation.action, Flow):
             yield name, operation.action
 
 

@@ -140,6 +140,4 @@ def _sends_tokens(spec: LoadSpec) -> bool:
 
 def sends(workload: Workload, verb: str) -> bool:
     """Return whether a workload sends an operation with a verb."""
-    names = workload.mix or workload.client.operations
-    operations = workload.client.operations
-    return any(name in operations and operations[name].meaning.verb == verb for name in names)
+    return any(each.meaning.verb == verb for each in workload.sent.values())

@@ -53,8 +53,7 @@ class Unproven:
 
 
 def operation_keys(workload: Workload) -> list[OperationKey]:
-    mix = workload.mix or dict.fromkeys(workload.client.operations, 1.0)
-    return [(workload.on.name, workload.client, name) for name, share in mix.items() if share]
+    return [(workload.on.name, workload.client, name) for name in workload.sent]
 
 
 class OperationSearch:

@@ -144,10 +144,8 @@ class Circumstances:
         # A node with a role may leave its requests to another, without ever calling it.
         is_whole = is_program(client) or node.service.roles
         nodes = self.healings.topology.nodes_of(node.cluster) if is_whole else [node]
-        awaits_work = is_program(client) or any(
-            isinstance(e.action, Flow) for e in client.operations.values()
-        )
-        return self.of_nodes(nodes, self.of_loads, with_workers=awaits_work)
+        has_flow = any(isinstance(each.action, Flow) for each in workload.sent.values())
+        return self.of_nodes(nodes, self.of_loads, with_workers=has_flow or is_program(client))
 
     def of_measures(self, workload: Workload, operation: str | None) -> MeasuredOutage:
         """Return the measure that demands errors of an operation, or with None of all of them."""

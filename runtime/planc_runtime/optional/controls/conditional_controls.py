@@ -61,8 +61,7 @@ def _has_other_stress_run(run: Run) -> bool:
 
 
 def _races(workload: Workload, run: Run) -> bool:
-    operations = workload.client.operations
-    verbs = {operations[name].meaning.verb for name in workload.mix or operations}
+    verbs = {each.meaning.verb for each in workload.sent.values()}
     has_several = gets_stress_clients(workload, run.declaration.facts) or (
         workload.clients is not None and value_of(workload.clients, run.scope()) > 1
     )

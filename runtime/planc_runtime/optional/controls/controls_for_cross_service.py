@@ -31,7 +31,7 @@ def cross_service_requirements(expectation: Appears | Agrees, run: Run) -> Requi
         selection.name in each.client.operations_within(name)
         for each in run.workloads
         if each.client is selection.client
-        for name in each.mix or each.client.operations
+        for name in each.sent
     )
     relevant = {
         # Without an earlier response to copy, a dropped request gets no id.

@@ -109,7 +109,7 @@ class Derivation:
         verbs = {
             w.client.operations[operation].meaning.verb
             for w in workloads
-            for named in w.mix or w.client.operations
+            for named in w.sent
             for operation in w.client.operations_within(named)
         }
         # A stream has delivered its messages before a fault can destroy them.
