@@ -95,8 +95,9 @@ LIMITED_ERRORS = ExcuseRule(
 )
 RIVAL_FLOW = ExcuseRule(
     "rival flow",
-    "A flow may not read its own value back if another operation changed its key meanwhile. That "
-    "excuses a missed `within`, and in the stress run also a false `expect`.",
+    "A flow writes a key and waits to read its value back, but another operation overwrites that "
+    "key first. The flow may then miss its `within`. In the stress run, whose requests share keys "
+    "on purpose, its `expect` may be false too.",
     "`expect history is linearizable`",
     "flow",
     "{count} failed while another operation changed the same key",
@@ -123,9 +124,9 @@ CATCH_UP = ExcuseRule(
 )
 AVOIDED_NODE = ExcuseRule(
     "avoided node",
-    "A property leaves out the final reads at a node to which its loads would not have sent them, "
-    "as with `route leader`. A follower may be stale by design, but a check for lost data leaves "
-    "out only the nodes that the workload's `nodes` omits.",
+    "A property such as `linearizable` ignores the final reads at a node that the load never asks. "
+    "With `route leader`, for example, a follower may be stale by design. A check for lost data "
+    "still judges that follower, unless the workload's `nodes` leaves it out.",
     "`expect history is replicas-equal`",
     "final read",
     "the check leaves out {count} at nodes that the client avoids",
@@ -163,8 +164,9 @@ SKIPPED_MESSAGE = ExcuseRule(
 )
 SESSION_EXPIRY = ExcuseRule(
     "session expiry",
-    "A lock whose lease belongs to a session may pass to another owner without a release, half "
-    "of the lease after a fault or the end of its client.",
+    "If the lease of a lock belongs to a session, that session may expire after a fault, or after "
+    "its client has ended. Once half of the lease has passed since then, the lock may pass to "
+    "another owner without a release.",
     "a lease that belongs to the lock",
     "lock",
     "{count} passed to another owner without a release, when the holder's session may have expired",
@@ -190,8 +192,9 @@ STRESS_ERRORS = ExcuseRule(
 )
 OVERRULED_STRESS = ExcuseRule(
     "overruled stress",
-    "The declared run decides a condition that failed in the stress run with added clients or "
-    "while the service turned bursts away, and what the stress run left open.",
+    "A condition may be false in the stress run if planc has added clients, or if the service "
+    "turned the bursts away, because the plan was written for its own load. The declared run then "
+    "decides. It also decides a line for which only the stress run lacked evidence.",
     "a higher `rate`",
     "run",
     "the declared run decided what the stress run could not{busy}: {because}",

@@ -61,7 +61,8 @@ _EXHAUSTING = frozenset(kind for kind, e in FAULTS.items() if e.may_kill and e.l
 
 NEVER_HEALED = Exemption(
     "never healed",
-    "A fault lasts `for good`. A minority of a cluster excuses less.",
+    "A fault lasts `for good`. A cluster with a leader must still serve if the fault removes only "
+    "a minority.",
     "{line} is not healed by the plan",
     Scope.CALLERS,
     _PLANNED,
