@@ -2,7 +2,8 @@
 
 A comment `// doc: TITLE [PLACE]` documents the rules below it with prose, an optional table and an
 indented example. PLACE names the context of the example, so that a test can parse it. A line `//
---- NAME ---` starts a group of entries.
+--- NAME ---` starts a group of entries. A comment after an entry's first rule is only for readers
+of the grammar.
 
 In a page of the manual that contains MARK, each section whose heading is the title of an entry is
 rewritten from that entry. The page decides the order, and its other sections are written by hand.
@@ -100,6 +101,8 @@ def read_pages(grammar: str | None = None) -> list[Page]:
 
 
 def _add(entry: Entry, line: str) -> None:
+    if entry.rules and line.startswith("//"):
+        return
     if line.startswith("//     "):
         entry.example.append(line.removeprefix("//     "))
     elif line.startswith("// |"):

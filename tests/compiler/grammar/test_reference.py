@@ -62,3 +62,20 @@ def test_every_keyword_appears_in_an_example() -> None:
     words = {word for word in LITERALS if word.isalpha()} - {"library"}
 
     assert words - set(re.findall(r"[a-z]+", examples)) == set()
+
+
+def test_a_comment_between_rules_is_not_documentation() -> None:
+    grammar = """// --- statements ---
+// doc: wait [statement]
+// `wait` pauses.
+//
+//     wait 1s
+wait: "wait" operand
+
+// The parser ends it at a space.
+?operand: range
+"""
+
+    ((entry,),) = (page.entries for page in read_pages(grammar))
+
+    assert entry.paragraphs == ["`wait` pauses."]

@@ -22,7 +22,7 @@ Any other text searches the manual, as in: planc explain send a login token
   tutorial       from zero to a found bug
   language       the language on one page
   recipes        plans for failover, retries, rate limits and more
-  meaning        names, the order of lines, time and truth
+  meaning        the five rules, names, order, time and truth
   passes         when a scenario passes, fails or is inconclusive
   services       how to start a node
   clusters       several nodes, dependencies and mocks

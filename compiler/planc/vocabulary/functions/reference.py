@@ -35,8 +35,7 @@ $ planc run plans/functions.plan
 ...
 ```
 
-Below, `C` and `T` are [any nodes](expressions.md#nodes). A function stays within the nodes that
-it is given, and an observation of several nodes is a list. Each example passes.
+Below, `C` and `T` are [any nodes](expressions.md#nodes). Each example passes.
 In them, `store` is a cluster of three nodes that has elected a leader, `kv` is its client, and
 `traffic` is a workload of reads and writes. `shop` is a single node, and the cluster `pool` has one
 node and one spare.
