@@ -16,7 +16,7 @@ from planc_host.secret_variables import CREDENTIAL_IN_TEXT, SECRET_FIELD, TOKEN_
 from planc_runtime.results.known_secrets import SECRETS
 
 _EXAMINED = 1 << 16
-"""The length of a text that is searched. More would slow down a load."""
+"""The length of a text that is searched as it arrives. More would slow down a load."""
 _HINTS = (
     b"token", b"secret", b"passw", b"jwt", b"credential", b"authorization", b'auth"', b"bearer",
     b"cookie", b"session", b'"sid"', b"apikey", b"api_key", b"api-key", b"access", b"private",
@@ -34,8 +34,12 @@ def is_secret_name(name: str) -> bool:
     return bool(SECRET_FIELD.search(name) or _OTHER_NAME.search(name))
 
 
-def tokens_in(data: object, *, is_named: bool = False) -> Iterator[str]:
-    """Yield the tokens in JSON-like data. If it `is_named` as a secret, so are all its parts."""
+def tokens_in(data: object, *, is_named: bool = False, is_stored: bool = False) -> Iterator[str]:
+    """Yield the tokens in JSON-like data. If it `is_named` as a secret, so are all its parts.
+
+    The texts of data that `is_stored` in a history are searched to their ends.
+    """
+    end = None if is_stored else _EXAMINED
     # A response may be nested more deeply than Python's stack allows.
     pending = [(data, is_named)]
     while pending:
@@ -45,13 +49,13 @@ def tokens_in(data: object, *, is_named: bool = False) -> Iterator[str]:
                 # A token may follow its scheme, as in `Bearer TOKEN`.
                 words = value.split(maxsplit=2)
                 yield from filter(is_token, words[-1:] if len(words) < 3 else ())
-            if len(value) >= _SHORTEST_TEXT and (hints := _hints_in(text := value[:_EXAMINED])):
+            if len(value) >= _SHORTEST_TEXT and (hints := _hints_in(text := value[:end])):
                 if parsed := _parsed(text):
                     pending.append((parsed, is_named))
                 else:
                     yield from _in_text(text, hints)
         elif isinstance(value, bytes):
-            pending.append((value[:_EXAMINED].decode("utf-8", "replace"), is_named))
+            pending.append((value[:end].decode("utf-8", "replace"), is_named))
         elif isinstance(value, list | tuple):
             if is_named or not _is_collection_of_load(value):
                 pending += ((each, is_named) for each in value)

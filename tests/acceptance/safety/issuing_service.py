@@ -27,6 +27,8 @@ async def main(node):
                 return "", {"ticket": issue()}
             case "POST", "/renew":
                 return "", {"access_token": issue()}
+            case "GET", "/page":
+                return "", {"body": "words " * 20_000, "csrf": issue()}
             case "PUT", _:
                 if not (node.params["forgets"] and path in values):
                     values[path] = json.loads(body)["token"]

@@ -19,6 +19,7 @@ service app {
 client api {
   enter()   POST "/login" returns json.token
   ticket()  POST "/ticket" returns json.ticket
+  page()    GET "/page" returns text
   show(t)   GET "/me" header Authorization "Bearer {t}"
   open(t)   GET "/files?access_token={t}"
   visit()   flow {
@@ -79,6 +80,7 @@ def run(folder, body, *options, forgets=False):
     [
         "call api.enter()",
         "call api.visit()",
+        "call api.page()",
         'expect http POST "{url(app)}/login" has code == 200',
         "run visits for 2s at 20/s",
         "run renewals for 2s at 20/s",

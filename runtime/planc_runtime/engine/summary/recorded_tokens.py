@@ -19,7 +19,8 @@ def recorded_tokens(
     for client, operation in operations:
         name, value = operation.f, operation.value
         if isinstance(value, str | list | tuple | dict):
-            yield from tokens_in(value, is_named=isinstance(value, str) and is_secret_name(name))
+            is_named = isinstance(value, str) and is_secret_name(name)
+            yield from tokens_in(value, is_named=is_named, is_stored=True)
         for position, argument in enumerate(operation.args):
             if isinstance(argument, str) and is_token(argument):
                 # Building each request again would be slow, and each puts it in the same place.
@@ -28,7 +29,7 @@ def recorded_tokens(
                 if is_credential[place]:
                     yield argument
             elif isinstance(argument, dict):
-                yield from tokens_in(argument)
+                yield from tokens_in(argument, is_stored=True)
 
 
 def _is_credential(
