@@ -49,6 +49,14 @@ def test_a_secret_is_removed_in_each_form(copy):
     assert gzip.decompress(copy("metrics/n2.txt.gz", gzip.compress(text)[:-8])) == expected
 
 
+@pytest.mark.parametrize(
+    "value", ["amqp://app:q7Lw2xVn@mq/shop", "[db]\nport = 5432\npassword = q7Lw2xVn\n"]
+)
+def test_the_password_inside_a_secret_is_removed(copy, value):
+    copy.secrets.add([value])
+    assert copy("logs/n1.log", b"port 5432 refused q7Lw2xVn") == b"port 5432 refused ********"
+
+
 def test_a_secret_that_names_the_plan_leaves_the_results_readable(copy):
     record = {"version": 1, "plan": "postgres", "folder": "postgres/t", "because": PASSWORD}
     expected = {**record, "because": "*" * len(PASSWORD)}

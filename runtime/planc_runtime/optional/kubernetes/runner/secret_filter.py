@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
+from planc_host.secret_variables import credentials_in
 from planc_runtime.optional.kubernetes.client import Client
 from planc_runtime.optional.kubernetes.resources import SECRETS
 from planc_runtime.results.redaction import Redactor
@@ -38,6 +39,7 @@ class SecretFilter:
             # Programs also print a value without its line break, or one line of it at a time.
             found |= {each for each in (value, value.strip()) if len(each.strip()) >= MIN_LENGTH}
             found |= {line for line in map(str.strip, value.splitlines()) if len(line) >= _MIN_LINE}
+            found |= credentials_in(value)
         found = {each for each in found if each.strip().lower() not in _FLAGS}
         if found != self._values:
             self._values, self._redactor = found, Redactor(found)
