@@ -20,6 +20,8 @@ from planc_host.text_files import SAVE_AS_UTF8, NotText, decode_text
 MAX_BYTES = 2**20
 """Each scenario reads the file again, and references can multiply its size."""
 _BARE_REFERENCE = re.compile(r"(?<![$\\])\$([A-Za-z_]\w*)", re.ASCII)
+_FOREIGN_QUOTE = re.compile(r"[^=]*=[ \t]*(?:(`)|\$('))")
+"""The start of a value in the quotes of Node's dotenv or of a shell."""
 _NOT_AN_ASSIGNMENT = "is not of the form NAME=value"
 _CREATE = "create the file, or correct the path after `env from`"
 _SYNTAX = "write one `NAME=value` per line, close each quote, and start a comment with `#`"
@@ -84,13 +86,15 @@ def assignments(text: str, *, skips_errors: bool = False) -> list[Assignment]:
 
 
 def hidden_value(text: str) -> BadEnvFile | None:
-    """Return the error for a line that python-dotenv skips, but another loader may assign.
+    """Return the error for a line that python-dotenv skips or cuts, but another loader may assign.
 
-    `NAME: value` is such a line, and `set -a` is not.
+    `NAME: value` is such a line, as is one that leaves a backtick open, and `set -a` is not.
     """
     for name, value, original, is_error in parse_stream(io.StringIO(text)):
         skipped = original.string if is_error else name if value is None else ""
-        if skipped and ("=" in skipped or ":" in skipped):
+        quoted = _FOREIGN_QUOTE.match(original.string)
+        is_cut = quoted and value and value.count(quoted[1] or quoted[2]) < 2
+        if is_cut or (skipped and ("=" in skipped or ":" in skipped)):
             return BadEnvFile(_line_of(original), _NOT_AN_ASSIGNMENT, _SYNTAX)
     return None
 

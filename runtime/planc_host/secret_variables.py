@@ -82,6 +82,8 @@ _LOCATION = re.compile(r"[^\s@]*[^\W\d][./:][^\s@]*|/\S+")
 """The shape of a path, a host name, or a URL without a user."""
 _SEPARATORS = re.compile(r"[-_./\\:,+~?&= ]+")
 _WORD = re.compile(r"[A-Z]?[a-z]{1,15}([A-Z][a-z]{2,15}){0,2}\d{0,4}|[A-Z]{1,12}\d{0,3}|\d{0,5}")
+_SPECIAL_TO_LOADERS = re.compile(r"[#`']|\$\{?\w*\}?|\\(?:x\w\w|u\w{4}|\d{1,3}|.)")
+"""What some loader of dotenv files takes for a comment, a quote, a reference or an escape."""
 
 Candidate = tuple[str, bool]
 """A value, and whether its name or its place says that it is a secret."""
@@ -201,6 +203,16 @@ def secrets_in_private_file(name: str, value: str) -> set[str]:
     if _PROSE.fullmatch(_with_ascii_letters(value)):
         return secrets_of_variable(name, value)
     return secrets_among(candidates_in_file({name: value}))
+
+
+def secret_parts(name: str, value: str) -> set[str]:
+    """Return the parts of a dotenv value that stay intact however a loader reads the rest."""
+    parts = set(_SPECIAL_TO_LOADERS.split(value)) - {value}
+    is_named = has_secret_name(name, value)
+    # A part such as `admin` or `2027` would mask ordinary data.
+    unusual = (each for each in parts if not re.fullmatch(r"[A-Za-z]{,7}|\d{,7}", each))
+    kept = (each for each in unusual if is_named or looks_random(each))
+    return {secret for each in kept for secret in secrets_in_private_file(name, each)}
 
 
 def secrets_read_by_plan(name: str, value: str) -> set[str]:

@@ -27,7 +27,21 @@ READINGS = {
     "DB_PASS=q7Löw2x": "q7Löw2x",
     "set -a\n[mail settings]\nINHERITED\nDB_PASS=q7Lw2x": "q7Lw2x",
 }
+READINGS_OF_OTHER_LOADERS = {
+    "DB_PASS=`q7Lw2x`": "q7Lw2x",
+    "DB_PASS=`correcthorse`": "correcthorse",
+    "DB_PASS=q7Lw#2xVn": "q7Lw",
+    "DB_PASS=hunter2#!": "hunter2",
+    "DB_PASS=q7Lw2x$UNSET": "q7Lw2x",
+    "DB_PASS=$'q7Lw2x'": "q7Lw2x",
+    "DB_PASS=$'q7Lw\\x092xVn'": "q7Lw\t2xVn",
+    "BILLING=`q7Lw2xVn4Rt8Zk`": "q7Lw2xVn4Rt8Zk",
+}
+"""What Node's dotenv or a shell makes of a line, where python-dotenv reads something else."""
 UNREADABLE = {
+    b"A=1\nDB_PASS=`first\nq7Lw2x`": "line 2 of `.env` is not of the form NAME=value",
+    b"DB_PASS=`a #q7Lw2x`": "line 1 of `.env` is not of the form NAME=value",
+    b"DB_PASS=$'a #q7Lw2x'": "line 1 of `.env` is not of the form NAME=value",
     b"A=1\n\nDB_PASS: q7Lw2x": "line 3 of `.env` is not of the form NAME=value",
     b"DB_PASS:q7Lw2x": "line 1 of `.env` is not of the form NAME=value",
     b'DB_PASS="q7L"w2x"': "line 1 of `.env` is not of the form NAME=value",
@@ -48,6 +62,19 @@ def test_each_reading_is_masked_in_each_encoding(tmp_path, line, value):
     for encoding in ENCODINGS:
         for text in (line, f"# Zugang für den Versand\r\n{line}\r\n"):
             assert set(redactor(tmp_path, text.encode(encoding)).data(value)) == {"*"}, encoding
+
+
+@pytest.mark.parametrize(("line", "value"), READINGS_OF_OTHER_LOADERS.items())
+def test_what_another_loader_reads_is_masked(tmp_path, line, value):
+    assert set(redactor(tmp_path, line.encode()).data(value)) <= {"*", "\t"}
+
+
+@pytest.mark.parametrize(
+    "line", ["DB_PASS=admin#2027", "DB_PASS='n1:80#q7Lw'", 'DB_PASS="`admin"', "NOTE=a#n1:80"]
+)
+def test_an_ordinary_part_of_a_value_stays_readable(tmp_path, line):
+    text = "2027 admin reached n1:80"
+    assert redactor(tmp_path, line.encode()).data(text) == text
 
 
 @pytest.mark.parametrize("name", [".dev.vars", ".dev.vars.staging"])

@@ -12,7 +12,7 @@ from itertools import islice
 from pathlib import Path
 
 from planc_host.output_folders import is_cache_folder, is_report_directory, repository_of
-from planc_host.secret_variables import credentials_in, secrets_in_private_file
+from planc_host.secret_variables import credentials_in, secret_parts, secrets_in_private_file
 from planc_runtime.errors import CannotRun
 
 _DOTENV = re.compile(r"\.env([._-].+|rc)?|.+\.env|\.flaskenv|\.dev\.vars(\..+)?")
@@ -91,7 +91,8 @@ def _secrets_in(text: str, inherited: tuple[tuple[str, str], ...]) -> frozenset[
     # python-dotenv also expands in single quotes.
     values = expanded((each._replace(is_literal=False) for each in written), {}, dict(inherited))
     variables = [*((each.name, each.value) for each in written), *values.items()]
-    return frozenset(each for pair in variables for each in secrets_in_private_file(*pair))
+    whole = frozenset(each for pair in variables for each in secrets_in_private_file(*pair))
+    return whole.union(*(secret_parts(e.name, e.value) for e in written if not e.is_literal))
 
 
 def _source_folders(root: Path) -> Iterator[Path]:
