@@ -75,8 +75,9 @@ unless its plan leaves the backend out with `only on` or `skip on`. The [gate](.
 `unavailable-rate` tolerates a share of such scenarios. `planc check --on sim` reports them before a
 run, and `planc doctor` shows which backends work on this host.
 
-`backend` in planc.yaml names the first backend to try: with `local`, no scenario is simulated. Any
-other than these three is the only one. A scenario is skipped if its plan leaves out all of them.
+`backend` in planc.yaml names the first backend to try: with `local`, no scenario is simulated. With
+any other backend, such as `external`, planc tries only that one. A scenario is skipped if its
+`only on` or `skip on` leaves no backend to try.
 
 Use `sim` for a Python service: it is fast, and a seed repeats a run exactly. A scenario fails there
 if its nodes exceed [their budget](../gates.md#the-budget-of-a-run), as in a livelock. Use `local`
