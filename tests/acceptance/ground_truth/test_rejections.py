@@ -116,10 +116,11 @@ def test_an_error_or_a_missing_connection_needs_a_cause(tmp_path, body, verdict,
     assert words in reason
 
 
-@pytest.mark.parametrize(("status", "verdict"), [(503, "passed"), (200, "inconclusive")])
-def test_a_failing_mock_explains_a_server_error(tmp_path, status, verdict):
-    mock = f'mock billing {{\n GET "/pay" -> {status}\n}}'
-    body, setting = "expect call api.answer(502) fails", 'env BILLING = "{billing.url}"'
+@pytest.mark.parametrize(("path", "verdict"), [("pay", "passed"), ("price", "inconclusive")])
+def test_only_a_mock_that_has_failed_explains_a_server_error(tmp_path, path, verdict):
+    mock = 'mock billing {\n GET "/pay" -> 503\n GET "/price" -> 200\n}'
+    body = f'let reply = http GET "{{billing.url}}/{path}"\n expect call api.answer(502) fails'
+    setting = 'env BILLING = "{billing.url}"'
     template = plan("guarded", ANSWERS, "mix answer 100%", body, service=setting, declarations=mock)
 
     found, reason = verdict_and_reason(tmp_path, template, "healthy")

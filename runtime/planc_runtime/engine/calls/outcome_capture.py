@@ -19,7 +19,6 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import LATE, ReplyClass
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallOutcome
-from planc_runtime.plan.entities import Mock
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.value_formatting import show
 
@@ -31,7 +30,6 @@ async def ending_of(
     step: Step,
     topology: Topology,
     faults: ActiveFaults,
-    mocks: Sequence[Mock],
     *,
     mortal: bool = False,
 ) -> CallOutcome:
@@ -41,7 +39,7 @@ async def ending_of(
 
     first, *rest = step.arguments
     origin = step.options.get("origin")
-    evidence = RejectionEvidence(topology, faults, mocks, steps.now(), origin is not None)
+    evidence = RejectionEvidence(topology, faults, steps.now(), origin is not None)
 
     async def settle(ending: ReplyClass) -> None:
         if ending is ReplyClass.CONNECTION_LOST and (

@@ -7,8 +7,9 @@ counts only if the plan has caused it.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Sequence
+from collections.abc import Set
 from dataclasses import dataclass
+from typing import Protocol, cast
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.outcome import DeclaredReply
@@ -18,7 +19,7 @@ from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFau
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.entities import Client, Forwarding, Mock, MockReply
+from planc_runtime.plan.entities import Client, Forwarding, MockReply
 from planc_vocabulary.faults import HEALING_FAULTS
 
 _GRPC_SERVER_ERRORS = ("UNKNOWN", "INTERNAL", "UNAVAILABLE", "DATA_LOSS", "DEADLINE_EXCEEDED")
@@ -41,13 +42,16 @@ _ACCEPTED = (
 _UNEXPLAINED = "{} although no fault was active; write `has {}` if you expect that"
 
 
+class _RunningMock(Protocol):
+    used_replies: Set[MockReply]
+
+
 @dataclass(frozen=True, slots=True)
 class RejectionEvidence:
     """The circumstances of one call. Each method returns why it is no rejection, or ""."""
 
     topology: Topology
     faults: ActiveFaults
-    mocks: Sequence[Mock]
     began: float
     has_origin: bool
     """True for a call with `from`, which tests whether one host can reach another."""
@@ -78,7 +82,7 @@ class RejectionEvidence:
     def doubt_of_status(self, status: object, error: str | None = None) -> str:
         """`error` is for the advice, if the protocol has no field `code`."""
         is_error = status in _GRPC_SERVER_ERRORS or (isinstance(status, int) and status >= 500)
-        if not is_error or self._is_disturbed() or _has_failing_reply(self.mocks):
+        if not is_error or self._is_disturbed() or self._has_mock_failed():
             return ""
         code = f'"{status}"' if isinstance(status, str) else status
         condition = f"code == {code}" if error is None else f'error == "{error}"'
@@ -90,7 +94,7 @@ class RejectionEvidence:
         if ending not in (*_NO_CONNECTION, ReplyClass.CONNECTION_LOST) or self._is_disturbed():
             return ""
         # A mock that the plan tells to close its connections explains a lost one.
-        if ending is ReplyClass.CONNECTION_LOST and _has_failing_reply(self.mocks):
+        if ending is ReplyClass.CONNECTION_LOST and self._has_mock_failed():
             return ""
         has_spare = not all(each.starts for each in self.topology.nodes())
         if ending in _NO_CONNECTION and (self.has_origin or has_spare):
@@ -99,6 +103,11 @@ class RejectionEvidence:
 
     def _has_fault(self) -> bool:
         return overlaps_any(self.began, self.topology.world.now(), fault_periods(self.faults))
+
+    def _has_mock_failed(self) -> bool:
+        """Any earlier failure counts, because a circuit breaker stops asking its dependency."""
+        mocks = (cast("_RunningMock", each) for each in self.topology.mocks.values())
+        return not all(_is_healthy(reply) for each in mocks for reply in each.used_replies)
 
     def _is_disturbed(self) -> bool:
         """Return whether a fault is active or has left damage, or a node has exited."""
@@ -115,11 +124,6 @@ def _is_unreadable_success(reply: Reply) -> bool:
     accepted = status == "OK" or (isinstance(status, int) and 200 <= status < 300)
     unknown = reply.outcome is Outcome.UNKNOWN and not isinstance(reply, DeclaredReply)
     return (accepted and unknown) or reply.reply_class is ReplyClass.MISSING_COLUMN
-
-
-def _has_failing_reply(mocks: Iterable[Mock]) -> bool:
-    replies = (each for mock in mocks for route in mock.routes for each in route.replies)
-    return not all(map(_is_healthy, replies))
 
 
 def _is_healthy(reply: MockReply) -> bool:

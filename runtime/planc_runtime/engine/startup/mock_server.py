@@ -88,6 +88,7 @@ class MockServer:
         self.address = ""
         self.port = 0
         self.requests: list[dict[str, Any]] = []
+        self.used_replies: set[MockReply] = set()
         self.before_answer: Callable[[Mapping[str, Any]], Awaitable[None]] | None = None
         """It is awaited after each request has been recorded, so that it can delay the answer."""
         self._refused: dict[int, Mapping[str, Any]] = {}
@@ -308,6 +309,7 @@ class MockServer:
                 self._matched.add(route)
                 inner = scope.with_names(**{**request, **names})
                 reply = self._choose(route.replies, inner, advances=advances)
+                self.used_replies.add(reply)
                 if (after := number(drawn(value_of(reply.after, inner), self._rng))) > 0:
                     await asyncio.sleep(after)
                 if reply.status is None or isinstance(reply.status, Forwarding):

@@ -66,7 +66,6 @@ def build_requests(run: RunState, monitoring: Monitoring) -> Requests:
         executor,
         topology=topology,
         faults=faults,
-        mocks=config.declaration.mocks,
         mortal=config.declaration.mortal,
     )
     return Requests(

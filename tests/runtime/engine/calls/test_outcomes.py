@@ -91,8 +91,8 @@ def test_a_fix_is_suggested_only_if_the_call_was_expected_to_succeed() -> None:
     steps: Any = Refusing()
     call: Any = planc.do_call(planc.client("kv", over="http"), "read", "k")
     faults: Any = SimpleNamespace(all=[])
-    topology: Any = SimpleNamespace(nodes=list)
-    ending = asyncio.run(ending_of(steps, call, topology, faults, ()))
+    topology: Any = SimpleNamespace(nodes=list, mocks={})
+    ending = asyncio.run(ending_of(steps, call, topology, faults))
     for wanted, expected in ((planc.succeeds(call), True), (planc.fails(call), False)):
         seen = wanted.witness(Scope(readings={id(wanted): ending}))
         assert ("{tls.cert}" in " ".join(seen)) is expected
