@@ -61,7 +61,7 @@ _TITLED = re.compile(r'^```(\w+) title="([^"]+)"$', re.MULTILINE)
 # Links to files of the repository that are not pages. They have no target on the site.
 _TOP_LEVEL = "compiler|generated|grammar|plans|runtime|tests|CONTRIBUTING"
 _OUTSIDE = re.compile(rf"\[([^\]]+)\]\((?:\.\./)+(?:{_TOP_LEVEL})[^)]*\)")
-_PLAN_OR_PICTURE = re.compile(r"^```plan.*?^```|^!\[[^\n]*", re.MULTILINE | re.DOTALL)
+_FIRST_PLAN_AND_PICTURE = re.compile(r"(^```plan.*?^```).*?(^!\[[^\n]*)", re.MULTILINE | re.DOTALL)
 _PAGE = re.compile(r"\]\(([\w/-]+)\.md\)")
 
 
@@ -84,7 +84,7 @@ def _with_top_level_text(name: str, text: str) -> str:
     if name == "index":
         readme = (_FOLDER.parent / "README.md").read_text("utf-8").replace("](docs/", "](")
         title, summary, rest = text.split("\n\n", 2)
-        return "\n\n".join([title, summary, *_PLAN_OR_PICTURE.findall(readme), rest])
+        return "\n\n".join([title, summary, *_FIRST_PLAN_AND_PICTURE.findall(readme)[0], rest])
     return text
 
 

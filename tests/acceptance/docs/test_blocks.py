@@ -29,6 +29,7 @@ STORIES = {
     for page, blocks in pages().items()
     if any(block.language == "console" and block.is_run for block in blocks)
 }
+README_PLANS = {each.title: each.text for each in pages()["README.md"] if each.language == "plan"}
 SLOW = {"docs/hunt.md", "docs/mutation.md"}
 """The tutorial runs `planc mutate` too, and the page on the results of a hunt runs a hunt."""
 SIMULATED = {
@@ -124,15 +125,14 @@ def test_ci_configurations_are_valid(block: Block, tmp_path: Path) -> None:
     )
 
 
-def test_the_plan_of_the_readme_is_formatted() -> None:
-    (plan,) = (block.text for block in pages()["README.md"] if block.language == "plan")
-
-    assert format_source(plan) == plan
+@pytest.mark.parametrize("title", README_PLANS)
+def test_a_plan_of_the_readme_is_formatted(title: str) -> None:
+    assert format_source(README_PLANS[title]) == README_PLANS[title]
 
 
 @pytest.mark.process
 def test_the_fix_and_the_third_verdict_are_as_the_readme_says(tmp_path: Path) -> None:
-    (plan,) = (block.text for block in pages()["README.md"] if block.language == "plan")
+    plan = README_PLANS["plans/power.plan"]
     fix = r"sync the directory after `(\S+)` in `(\S+)`"
     [(call, file)] = re.findall(fix, (ROOT / "README.md").read_text("utf-8"))
     launch.planc("init", "demo", cwd=tmp_path, check=True)
