@@ -122,7 +122,7 @@ def scenario_lines(
     if not keeps_files:
         yield from (_NO_POWER_CUT, "")
     node = "leader(store)" if data.has_leader else "n1"
-    request = f'http POST "{{url({node}, http)}}/compact"'
+    request = f'http POST "/compact" on {node}'
     if client.port != "http":
         request = f"call kv.compact() on {node}"
     example = (
