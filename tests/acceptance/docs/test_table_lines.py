@@ -78,6 +78,7 @@ PLACEHOLDER = re.compile(
     r"\.\.\.|…|\[in |\b(?!(?:GET|PUT|POST|PATCH|DELETE)\b)[A-Z][A-Z_]*\b(?! =)"
 )
 STRING = re.compile(r'"(?!(?:\.\.\.|FILE)")[^"]*"')
+"""A string with real content, in which a word in capitals is no placeholder."""
 
 
 def code_in_tables(text: str) -> Iterator[str]:
