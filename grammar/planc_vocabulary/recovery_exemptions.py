@@ -171,6 +171,22 @@ FOLLOWER = Exemption(
     Scope.OPERATION,
     _LOADS,
 )
+UNASKED = Exemption(
+    "unasked node",
+    "No client asked a node before its fault, and the node has not served an operation since. "
+    "If two other nodes serve it in turn, the node must do so too.",
+    "no client asked {node} before the fault",
+    Scope.OPERATION,
+    _LOADS,
+)
+NO_LOAD = Exemption(
+    "no load",
+    "A scenario without a load ends with the heal of a fault. planc repeats no `call`, so only a "
+    "request or a check of the plan can show a recovery.",
+    "no load, call or check follows {line}",
+    Scope.FAULT,
+    frozenset(),
+)
 NO_SESSION = Exemption(
     "no session",
     "A repeated request gets 401 or 403, and may lack the session of the load's client.",
@@ -210,6 +226,8 @@ EXEMPTIONS = (
     DEPENDS_ON_STATE,
     FINDS_NOTHING,
     FOLLOWER,
+    UNASKED,
+    NO_LOAD,
     NO_SESSION,
     RESULTS_EXPIRE,
     FAILS_WITHOUT_FAULT,

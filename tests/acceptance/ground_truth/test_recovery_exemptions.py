@@ -34,6 +34,7 @@ WITH_WORKER = RUINED.plus(
 EXIT = "at 3s call api.quit() on store.n2"
 EXPECTS_500 = 'expect call api.read("a") on store.{} has code == 500'
 SECOND_CRASH = "at 4500ms crash store.n1 for 100ms"
+CRASH_OF_N2 = "at 2s crash store.n2 for 500ms"
 FULL_DISK = "at 2s fill disk of store.n1 for 1s"
 FAILED_SYNCS = "at 1s fail fsync of store.{} for 500ms"
 BROKEN_WRITES = "expect availability of write after heal == 0%"
@@ -197,6 +198,13 @@ EXAMPLES = {
         "",
         {"still the leader": replace(FAILOVER, traits="breaks=write leads=always")},
     ),
+    "unasked node": Example(
+        table.UNASKED,
+        Case("breaks=write", nodes=2, timeline=CRASH_OF_N2, load="clients 1\n rate 20/s"),
+        "recovery of `write` on n2 was not checked: no client asked n2 before the fault",
+        "",
+        {"an asked node": Case("breaks=write", nodes=2, timeline=CRASH_OF_N2)},
+    ),
     "no session": Example(
         table.NO_SESSION,
         RUINED.plus(traits="error=401", client="cookies"),
@@ -216,8 +224,8 @@ def project(tmp_path_factory):
 
 
 def test_each_exemption_has_an_example():
-    """The simulator cannot run a test command."""
-    covered = {each.exemption for each in EXAMPLES.values()} | {table.RESULTS_EXPIRE}
+    """The simulator cannot run a test command. `test_unchecked_recovery` covers `no load`."""
+    covered = {each.exemption for each in EXAMPLES.values()} | {table.RESULTS_EXPIRE, table.NO_LOAD}
 
     assert set(table.EXEMPTIONS) - covered == {table.FAILS_WITHOUT_FAULT}
 

@@ -20,11 +20,13 @@ DECIDED_BY_THE_SERVICE = frozenset(
         table.THROTTLED,
         table.DEPENDS_ON_STATE,
         table.FINDS_NOTHING,
+        table.UNASKED,
+        table.NO_LOAD,
         table.NO_SESSION,
         table.RESULTS_EXPIRE,
     }
 )
-"""The exemptions that depend on the responses in a run, so no edit is known to trigger them."""
+"""The exemptions that depend on the course of a run, so no edit is known to trigger them."""
 
 
 PLAN = """plan "p" {

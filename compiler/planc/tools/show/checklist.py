@@ -27,7 +27,7 @@ from planc_vocabulary.implied_checks import IMPLIED_CHECKS, OF_LOCKS, Has, exit_
 from planc_vocabulary.measures import ERROR_MEASURES
 from planc_vocabulary.overlaps import ADVISORY, JOB
 from planc_vocabulary.phrases import join_words
-from planc_vocabulary.recovery_exemptions import EXEMPTIONS, REMOVING, Checked, Exemption
+from planc_vocabulary.recovery_exemptions import EXEMPTIONS, NO_LOAD, REMOVING, Checked, Exemption
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run, runs_for
 from planc_vocabulary.verdict_tags import VERDICT_TAGS, verdict_tags_among
@@ -162,6 +162,8 @@ class _Checklist:
         """Yield what is exempt and why. Without a rule, only the service's answers decide that."""
         condition = _as_clause(exemption.condition.partition(". ")[0])
         effect = f"the check of recovery leaves out {exemption.scope}"
+        if exemption is NO_LOAD and self.has_only_calls():
+            yield f"if {condition}, {effect}"
         for test in (each for each in self.tests if each.checked & exemption.covers):
             if exemption not in RULES:
                 yield f"if {condition}, {effect}"
@@ -169,6 +171,10 @@ class _Checklist:
             for cause in RULES[exemption].find(test, exemption):
                 place = f", as with {self.quoted(cause.lines[-1])}" if cause.lines else ""
                 yield f"if {condition}{place}, {effect}"
+
+    def has_only_calls(self) -> bool:
+        has_calls = any(isinstance(each, m.ClientCall | m.HttpCall) for each in self.parts)
+        return has_calls and not all(each.trace.loads for each in self.tests)
 
     def quoted(self, span: Span) -> str:
         return f"`{self.source_text.of(span, 120)}` ({span.path.rpartition('/')[2]}:{span.line})"

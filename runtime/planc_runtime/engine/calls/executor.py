@@ -367,6 +367,7 @@ class CallExecutor:
         host = await self._host(origin)
         await self.callers.admit(host)
         began = self.context.now()
+        self.oplog.has_http_steps = True
         if request.method not in ("GET", "HEAD"):
             self.client_factory.second_logins.record_change()
             self.oplog.other_changes.append(began)

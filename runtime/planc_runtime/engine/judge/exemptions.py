@@ -28,6 +28,8 @@ _OF_FINDINGS = {
     "results expire": table.RESULTS_EXPIRE,
     "tests fail": table.FAILS_WITHOUT_FAULT,
     "avoided follower": table.FOLLOWER,
+    "unasked node": table.UNASKED,
+    "no load": table.NO_LOAD,
 }
 _KNOWN_TO_THE_DECLARED_RUN = (table.EXPECTED_BY_MEASURE, table.EXPECTED_BY_STEP, table.NEVER_WORKED)
 """A stress run evaluates no measure, and may send an operation only after the first fault."""
@@ -61,7 +63,7 @@ def exemption(situation: Situation) -> Excuse | None:
         case LaterRestart(restart=line, nodes=nodes):
             return None if situation.is_overdue else Excuse(table.RESTARTED, line, nodes)
         case Untestable():
-            return Excuse(_OF_FINDINGS[situation.finding], node=situation.names)
+            return Excuse(_OF_FINDINGS[situation.finding], situation.line, situation.names)
 
 
 def excuse_for_stress_run(situation: Situation, subject: str) -> Excused | None:

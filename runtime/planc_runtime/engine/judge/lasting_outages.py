@@ -9,12 +9,16 @@ from planc_vocabulary.result_kinds import ResultKind
 _AFTER_FAULTS = "requests that worked before the faults work again after them"
 _AFTER_OVERLAPS = "the service works again after requests have overlapped"
 _SEND_EARLIER = "inject the first fault later, or give the operation a larger share of the `mix`"
+_ASK_EARLIER = "give the workload a client for each node, and let it run before the first fault"
 
 
 def judge_outage(outage: Unserved) -> Verdict:
     """It is a failure, unless something else than the service may explain it."""
     result, measured, evidence = Result.FAILED, outage.symptom, list(outage.advice)
-    if outage.is_untried:
+    if outage.is_unasked:
+        result, evidence = Result.INCONCLUSIVE, [_ASK_EARLIER]
+        measured += "; no client asked that node before the fault, so it may never have worked"
+    elif outage.is_untried:
         result, evidence = Result.INCONCLUSIVE, [_SEND_EARLIER]
         measured += "; it was first sent after a fault, so it may never have worked"
     if doubt := _doubt(outage):

@@ -121,8 +121,11 @@ class Untestable:
         "results expire",
         "tests fail",
         "avoided follower",
+        "unasked node",
+        "no load",
     ]
     names: str = ""
+    line: str = ""
 
 
 Situation = Upstream | MeasuredOutage | SuspectOperation | ProbeReply | LaterRestart | Untestable
@@ -147,6 +150,8 @@ class Unserved:
     """See `Verdict`."""
     is_after_fault: bool = True
     is_untried: bool = False
+    is_unasked: bool = False
+    """True if it is untried only on its node."""
     is_unsent: bool = False
     """True if the last probe has not reached the service, and the load was not extended."""
     is_silent: bool = False

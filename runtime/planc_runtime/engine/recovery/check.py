@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import dataclass, replace
+from math import inf
 from typing import TYPE_CHECKING
 
-from planc_runtime.engine.record.recovery import Restarted
+from planc_runtime.engine.record.recovery import Restarted, Untestable
 from planc_runtime.engine.recovery.commands import CommandRecovery
 from planc_runtime.engine.recovery.healing import Healings, has_exited
 from planc_runtime.engine.recovery.interrupted_flows import InterruptedFlows
@@ -15,6 +16,7 @@ from planc_runtime.engine.recovery.load_extension import Demand, LoadExtension
 from planc_runtime.engine.recovery.restarted_nodes import RestartedNodes
 from planc_runtime.engine.recovery.stuck_loads import StuckLoads
 from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.fault_periods import end_of
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.open_claims import OpenClaims
@@ -47,8 +49,26 @@ class Recovery:
             # A step of a comparison run fails if it relies on a fault.
             if completed or self.recorder.notes.ending is Ending.FAILED_STEP:
                 await self._confirm_refusals()
-        elif completed and not self.recorder.has_ended_early and (found := self._minorities()):
-            await found.check_before_heal()
+        elif completed and not self.recorder.has_ended_early:
+            self._leave_out_calls()
+            if found := self._minorities():
+                await found.check_before_heal()
+
+    def _leave_out_calls(self) -> None:
+        """Record it if a scenario has only single requests, and nothing follows its last heal."""
+        oplog, circumstances = self.lasting_errors.oplog, self.lasting_errors.circumstances
+        has_load = self.phases.workloads or any(each.driven for each in self.phases.blocks)
+        if has_load or not (oplog.calls or oplog.has_http_steps) or self.recorder.has_failed:
+            return
+        last = max(self.healings.applied, key=end_of, default=None)
+        if last is None or end_of(last) == inf or self.recorder.has_looked_since_fault:
+            return
+        if any(o.invoked >= end_of(last) for each in oplog.calls.values() for o in each):
+            return
+        nodes = self.healings.topology.nodes()
+        clusters = dict.fromkeys(e.cluster for e in nodes if self.healings.targets(last, [e]))
+        subject = ", ".join(filter(None, clusters)) or "the system"
+        circumstances.leave_unchecked(Untestable("no load", line=last.record.line), subject)
 
     async def _confirm_refusals(self) -> None:
         from planc_runtime.engine.recovery.comparison_run import ComparisonRun
@@ -78,6 +98,7 @@ class Recovery:
             await self._check_loads()
         nodes, may_ask = self.restarted_nodes, not self.recorder.is_decided
         await nodes.examine(may_ask=may_ask, given_up=self.recorder.notes.given_up)
+        self.lasting_errors.leave_out_unasked()
         self.recorder.remark(*nodes.remarks())
         await self.claims.after_probes()
         return list(nodes.observed())

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from planc_runtime.engine.clients.answers import Answer, depends_on_state, is_read_only, may_block
 from planc_runtime.engine.judge.exemptions import excuse_for_stress_run, exemption
@@ -21,6 +21,7 @@ from planc_runtime.engine.record.recovery import (
     Situation,
     SuspectOperation,
     Unserved,
+    Untestable,
 )
 from planc_runtime.engine.recovery import messages
 from planc_runtime.engine.recovery.circumstances import (
@@ -61,11 +62,24 @@ class LastingErrors:
     circumstances: Circumstances
     probes: Probes
     wait_ready: WaitReady
+    _unprobed: list[tuple[Suspect, LoadEnding]] = field(default_factory=list)
+    """The operations of unasked nodes, for which nothing shows whether a follower serves them."""
 
     async def check(self, workloads: Sequence[Workload]) -> None:
         """Record the outage of each workload that has not recovered, and is not exempt."""
         endings = [ending for each in workloads if (ending := self._ending(each))]
         await self.probe({each: list(self._suspects(each)) for each in endings})
+
+    def leave_out_unasked(self) -> None:
+        """Record what the unasked nodes have not served, neither to the plan nor to a probe."""
+        unserved: dict[str, dict[str, None]] = {}
+        for suspect, ending in self._unprobed:
+            if self._is_unseen(suspect, ending, with_probes=True):
+                unserved.setdefault(suspect.nodes[0].display_name, {})[suspect.operation] = None
+        for node, operations in unserved.items():
+            if not self.recorder.has_failed:
+                subject = messages.subject_of(node, list(operations))
+                self.circumstances.leave_unchecked(Untestable("unasked node", node), subject)
 
     async def probe(self, suspects: Mapping[LoadEnding, Sequence[Suspect]]) -> None:
         """Probe the suspects of some workloads, and record the outages that last."""
@@ -215,6 +229,7 @@ class LastingErrors:
         ]
         yield from found
         yield from self._samples(proven, ending, others_work=works)
+        yield from self._unasked(proven, ending, others_work=works)
         keys = damaged_keys(self.oplog.history, ending)
         if keys and not self._is_excused(keys[0], ending, others_work=works):
             yield from keys
@@ -235,11 +250,32 @@ class LastingErrors:
                 if not self._is_excused(each, ending, others_work=others_work):
                     yield each
 
-    def _is_unseen(self, suspect: Suspect, ending: LoadEnding) -> bool:
+    def _unasked(
+        self, proven: Sequence[Suspect], ending: LoadEnding, *, others_work: bool
+    ) -> Iterator[Suspect]:
+        """Yield what a node that had no request before its fault must serve, as the others do."""
+        for whole in proven:
+            if may_block(whole.workload.client, whole.operation):
+                continue
+            for each in ending.by_unasked_node(whole):
+                if not self._is_unseen(each, ending):
+                    continue
+                if not each.peers:
+                    self._unprobed.append((each, ending))
+                elif not self._is_excused(each, ending, others_work=others_work):
+                    yield each
+
+    def _is_unseen(
+        self, suspect: Suspect, ending: LoadEnding, *, with_probes: bool = False
+    ) -> bool:
         """Return whether a suspect's nodes have not served its operation since the heal."""
         healed, cluster = ending.healing.healed_at, ending.workload.on.name
+
+        def counts(o: Operation) -> bool:
+            return with_probes and is_served(ending.workload, o) if is_probe(o) else o.served
+
         return ending.healing.is_direct and not any(
-            o.invoked >= healed and o.f == suspect.operation and o.served and not is_probe(o)
+            o.invoked >= healed and o.f == suspect.operation and counts(o)
             for operations in (self.oplog.history.operations, *self.oplog.calls.values())
             for o in reversed(operations)
             if o.cluster == cluster and _is_at(o.node, suspect.nodes)
@@ -346,7 +382,7 @@ class LastingErrors:
             # The declared run may send it earlier than the clumps of a stress run.
             self.recorder.notes.is_partial |= is_untried
             advice = self._advice([each.suspect for each in outages])
-            seen = Unserved(measured, advice, is_untried=is_untried)
+            seen = Unserved(measured, advice, is_untried=is_untried, is_unasked=suspect.is_unasked)
             return suspect, self.with_replies(seen, outage, outages, since)
         return None
 

@@ -61,12 +61,14 @@ class Suspect:
     """True if all its requests read the same key."""
     is_of_node: bool = False
     """True if its node is one of several, so that it may refer a request to another."""
+    is_unasked: bool = False
+    """True if its node got no request before the faults, so that it may never have served."""
     needs_success: bool = False
     """True until a probe succeeds, if its requests were rarely declined before the faults."""
     may_be_refused: bool = False
     """True if the state of a healthy service can explain all but a server error."""
     peers: Sequence[ClusterNode] = ()
-    """If it is of one node: all that served the operation before the faults."""
+    """If it is of one node: all that have shown that such a node serves the operation."""
     answers: list[Answer] = field(init=False)
     """Those of its last requests."""
     served_probes: int = field(init=False, default=0)
@@ -190,11 +192,52 @@ class LoadEnding:
 
     def by_faulted_node(self, whole: Suspect) -> Iterator[Suspect]:
         """Yield the requests to each target of a fault that was serving an operation until then."""
-        hit = {node.machine for fault in self.healing.faults for node in fault.nodes}
+        hit = self._targets()
         for each in self._by_node(whole):
             last = self._before(each.requests)[-1]
-            if each.nodes[0].machine in hit and is_served(self.workload, last):
+            if each.nodes[0] in hit and is_served(self.workload, last):
                 yield each
+
+    def by_unasked_node(self, whole: Suspect) -> Iterator[Suspect]:
+        """Yield an operation for each target of a fault that got no request until then.
+
+        It yields nothing if the load avoids followers, or has shown that they refuse the operation.
+        """
+        if self.workload.client.route == "leader" or any(
+            map(self._has_followers, self._undisturbed(whole))
+        ):
+            return
+        asked = {o.node for each in self.by_operation.values() for o in self._before(each)}
+        # The clients of a balancer know no node by its name.
+        if len(self.nodes) < 2 or not all(each.node for each in whole.requests):
+            return
+        for node in self._targets():
+            if node.name not in asked:
+                sent = [each for each in whole.requests if node.received(each)]
+                own = Suspect(
+                    self.workload, whole.operation, [node], sent or whole.requests, whole.tolerance
+                )
+                own.is_of_node = own.is_unasked = True
+                own.peers = self._comparable(node, whole)
+                yield own
+
+    def _comparable(self, node: ClusterNode, whole: Suspect) -> list[ClusterNode]:
+        """Return two or more nodes like one that have served in turn, so that some follow."""
+        alike = [e for e in self.nodes if e.service is node.service and e.spare == node.spare]
+        for requests in self._undisturbed(whole):
+            if len(serving := [each for each in alike if _has_served_in_turn(each, requests)]) > 1:
+                return serving
+        return []
+
+    def _undisturbed(self, whole: Suspect) -> tuple[list[Operation], list[Operation]]:
+        """Return the requests before the faults, and those after the heal to nodes without one."""
+        hit, healed = {each.name for each in self._targets()}, self.healing.healed_at
+        later = [o for o in whole.requests if o.invoked >= healed and o.node not in hit]
+        return self._before(whole.requests), later
+
+    def _targets(self) -> list[ClusterNode]:
+        hit = {node.machine for fault in self.healing.faults for node in fault.nodes}
+        return [each for each in self.nodes if each.machine in hit]
 
     def _by_node(self, whole: Suspect) -> Iterator[Suspect]:
         """Yield the requests to each node that must serve an operation by itself.
@@ -263,7 +306,8 @@ class LoadEnding:
 
     def is_untried(self, suspect: Suspect) -> bool:
         """Return whether an operation has never worked, and was never sent without a fault."""
-        return not (suspect.is_of_key or suspect.has_worked or self._before(suspect.requests))
+        is_known = suspect.is_of_key or suspect.has_worked or self._before(suspect.requests)
+        return suspect.is_unasked or not is_known
 
     def finds_nothing(self, suspect: Suspect) -> bool:
         """Return whether an operation has come to end in 404s that absent data may explain."""

@@ -46,6 +46,7 @@ class OperationLog:
     """The calls of steps, by cluster."""
     calls: dict[tuple[Client, str], list[Operation]] = field(default_factory=dict)
     """Every call of a step, by client and operation, for the invariants across services."""
+    has_http_steps: bool = False
     turned_away: list[float] = field(default_factory=list)
     """The times at which the requests of steps ended as they do if the service is busy."""
     other_changes: list[float] = field(default_factory=list)

@@ -71,6 +71,8 @@ class Recorder:
         """Whether a node has exited, and its round goes on because it may start that node."""
         self.has_failed_since_fault = False
         """A known bug counts, because it does the same damage."""
+        self.has_looked_since_fault = False
+        """Whether a request or a check of the plan has followed the last fault or heal."""
         self.is_searching = False
         """True in a trial of `find largest`, which expects some of its checks to fail."""
         self.part: PartSummary | None = None
@@ -137,6 +139,8 @@ class Recorder:
             self.part.doubts.append(text)
 
     def emit(self, kind: str, **fields: Any) -> None:
+        if kind == "expectation" or (kind == "fault" and fields["phase"] != "reach"):
+            self.has_looked_since_fault = kind == "expectation"
         if self.quiet and kind in ("step", "expectation"):
             return
         if self.is_recording:
@@ -151,6 +155,11 @@ class Recorder:
         line = str(self.config.line(location))
         self.notes.results_before.setdefault(line, self.docket.next_number)
         self.emit("step", line=line, text=text)
+
+    def emit_look(self, location: SourceLocation | None, text: str) -> None:
+        """Emit a step that asks the system something."""
+        self.has_looked_since_fault = True
+        self.emit_step(location, text)
 
     def show_phase(self, phase: Phase, statement: SourceLocation | None = None) -> None:
         if not self.quiet:

@@ -192,7 +192,7 @@ class Interpreter:
         location = caller_location()
         step = Step("call", (client, op, *args), {"on": on, "origin": origin, **clauses}, location)
         await self._steps.claims.settle_before(step)
-        self._recorder.emit_step(location, f"call {client.name}.{op}")
+        self._recorder.emit_look(location, f"call {client.name}.{op}")
         must = self._config.declaration.must_succeed(may_fail)
         return self._defined(await self._steps.request(step, must=must), step)
 
@@ -214,7 +214,7 @@ class Interpreter:
         may_fail: bool = False,
     ) -> Expr:
         location = caller_location()
-        self._recorder.emit_step(location, f"http {describe(method)} {describe(url)}")
+        self._recorder.emit_look(location, f"http {describe(method)} {describe(url)}")
         options = {"headers": headers, "json": json, "body": body, "timeout": timeout}
         step = Step("http", (method, url), {**options, "origin": origin}, location)
         return await self._steps.request(step, must=self._config.declaration.must_succeed(may_fail))
@@ -223,7 +223,7 @@ class Interpreter:
         self, text: Any, on: Any = None, *, may_fail: bool = False, **clauses: Any
     ) -> Expr:
         location = caller_location()
-        self._recorder.emit_step(location, f"exec {describe(text)}")
+        self._recorder.emit_look(location, f"exec {describe(text)}")
         return await self._steps.request(
             Step("exec", (text,), {"on": on, **clauses}, location),
             must=self._config.declaration.must_succeed(may_fail),
@@ -231,7 +231,7 @@ class Interpreter:
 
     async def python(self, ref: str, *args: Any) -> Expr:
         location = caller_location()
-        self._recorder.emit_step(location, f"python {ref}")
+        self._recorder.emit_look(location, f"python {ref}")
         return NamedValue(await self._steps.python(ref, args), None, location)
 
     async def cluster(self, name: str, *members: Nodes, **settings: Any) -> Cluster:
@@ -249,7 +249,7 @@ class Interpreter:
         self._steps.mark(name)
 
     async def wait_until(self, condition: Any, within: Any) -> None:
-        self._recorder.emit_step(caller_location(), f"wait until {describe(condition)}")
+        self._recorder.emit_look(caller_location(), f"wait until {describe(condition)}")
         with self._recorder.in_phase(Phase.WAIT, caller_location()):
             await self._steps.wait_until(condition, within)
 
