@@ -11,6 +11,8 @@ def test_a_message_of_any_size_arrives_whole_and_apart_from_the_next(length: int
     near, far = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     with near, far, ThreadPoolExecutor(1) as sender:
         sender.submit(json_packets.send, near, "x" * length)
-        sender.submit(json_packets.send, near, "next")
+        sender.submit(json_packets.send, near, None)
         sender.submit(near.close)
-        assert [json_packets.receive(far)[0] for _ in range(3)] == ["x" * length, "next", None]
+        assert [json_packets.receive(far)[0] for _ in range(2)] == ["x" * length, None]
+        with pytest.raises(ConnectionError):
+            json_packets.receive(far)

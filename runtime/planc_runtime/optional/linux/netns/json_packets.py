@@ -23,9 +23,11 @@ def send(channel: socket.socket, message: object, descriptors: Sequence[int] = (
 
 
 def receive(channel: socket.socket) -> tuple[Any, list[int]]:
-    """Return the next message with its descriptors. The message is None if the peer has gone."""
+    """Return the next message with its descriptors. Raises ConnectionError after the last."""
     packet, descriptors, _, _ = socket.recv_fds(channel, _PACKET_SIZE, _MAX_DESCRIPTORS)
     packets = [packet]
     while packet and not packet.endswith(b"\n"):
         packets.append(packet := channel.recv(_PACKET_SIZE))
-    return json.loads(b"".join(packets)) if packet else None, descriptors
+    if not packet:
+        raise ConnectionResetError("the peer has closed the channel")
+    return json.loads(b"".join(packets)), descriptors

@@ -50,12 +50,14 @@ class NetnsClient:
             with self._lock:
                 json_packets.send(self._channel, {"op": op, **arguments}, given)
                 message, passed = json_packets.receive(self._channel)
+        except ConnectionError:
+            raise CannotRun(
+                "the test network is gone: its supervisor was terminated externally"
+            ) from None
         except OSError as error:
             raise CannotRun(
                 f"the test network does not respond: {error.strerror or error}"
             ) from None
-        if message is None:
-            raise CannotRun("the test network is gone: its supervisor was terminated externally")
         if "reason" in message:
             raise NetnsError(message["errno"], message["reason"])
         return message["reply"], passed

@@ -103,8 +103,6 @@ class NetnsServer:
             message, given = json_packets.receive(connection)
         except ConnectionError:
             return False
-        if message is None:
-            return False
         passed: list[int] = []
         try:
             if given:

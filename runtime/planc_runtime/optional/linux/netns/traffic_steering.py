@@ -204,9 +204,7 @@ class Steering:
             json_packets.send(self._channel, order)
             answer, _ = json_packets.receive(self._channel)
         except ConnectionError:
-            answer = None
-        if answer is None:
-            raise OSError(32, "the process has exited", "the switch")
+            raise OSError(32, "the process has exited", "the switch") from None
         return answer
 
 

@@ -175,8 +175,6 @@ class Switch:
             order, _ = json_packets.receive(self._channel)
         except OSError:
             return False
-        if order is None:
-            return False
         if "cutter" in order:
             json_packets.send(self._channel, self._change_cutter(**order["cutter"]))
             return True

@@ -152,8 +152,6 @@ def _on_control(
     try:
         request, _ = json_packets.receive(control)
     except ConnectionError:
-        request = None
-    if request is None:
         if not finished.done():
             finished.set_result(None)
         return
