@@ -257,6 +257,14 @@ OTHER_REQUESTS = ExcuseRule(
     "a flow posted values of a page that the other call had outdated, and the outcome was that of "
     "the same requests in series, in {count} of {calls}",
 )
+BROKEN_IN_SERIES = ExcuseRule(
+    "broken in series",
+    "A read may fail after a trial if it also fails after the same writes in series. Some services "
+    "answer 500 for a record that has been deleted.",
+    "that read after the write in the block",
+    "read",
+    "{count} failed even without an overlap or a fault: {reads}",
+)
 
 EXCUSES = tuple(each for each in list(globals().values()) if isinstance(each, ExcuseRule))
 """All rows, in the order of this file."""

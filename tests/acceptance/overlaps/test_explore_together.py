@@ -236,3 +236,15 @@ def test_a_call_that_never_works_fails_at_its_line(tmp_path):
 
     assert summary.verdict == "failed"
     assert [each.text for each in summary.expectations] == ["call api.book(999)"]
+
+
+@pytest.mark.parametrize(("mode", "count"), [("keeps_show", 1), ("fixed", 0)])
+def test_a_read_that_also_fails_in_series_is_an_excuse(tmp_path, mode, count):
+    block = ["call api.programme()", "call api.cancel(show)"]
+    arguments = ("run", "--calls", "api.cancel,api.cancel")
+
+    summary = explore(tmp_path, mode, block, arguments=arguments)
+
+    texts = [e.text for e in summary.expectations[-1].excuses if e.name == "broken in series"]
+    assert (summary.verdict, len(texts)) == ("passed", count)
+    assert all("api.programme after api.cancel" in each for each in texts)

@@ -144,7 +144,8 @@ def tip(sql):
 
 def cancel(sql, show):
     load(sql, show)
-    sql("delete from shows where id = ?", int(show))
+    if "keeps_show" not in MODE:
+        sql("delete from shows where id = ?", int(show))
     for table in ("prices", "votes", "notes"):
         sql(f"delete from {table} where show_id = ?", int(show))
 

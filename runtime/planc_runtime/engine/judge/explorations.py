@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from planc_runtime.engine.record.claims import Explored
 from planc_runtime.history.verdict import Verdict
-from planc_vocabulary.excuses import BOOKKEEPING, OTHER_REQUESTS, PENDING_JOB
+from planc_vocabulary.excuses import BOOKKEEPING, BROKEN_IN_SERIES, OTHER_REQUESTS, PENDING_JOB
 from planc_vocabulary.phrases import first_few
 from planc_vocabulary.result_kinds import Excused
 
@@ -25,3 +25,7 @@ def _excuses(claim: Explored) -> Iterator[Excused]:
             yield rule.used(len(trials), calls=calls, tables=tables)
     if repeated := sorted(set(claim.ignored_repetitions)):
         yield PENDING_JOB.used(len(repeated), calls=first_few(repeated, _LISTED))
+    if broken := claim.broken_in_series:
+        reads = [f"{read} after {writes or 'the set-up'}" for read, writes in broken]
+        count = len({read for read, _ in broken})
+        yield BROKEN_IN_SERIES.used(count, reads=first_few(reads, _LISTED))

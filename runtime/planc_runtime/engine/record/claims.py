@@ -315,6 +315,8 @@ class Explored:
     """Those that differ only in logs or sessions."""
     ignored_repetitions: tuple[str, ...]
     """The calls whose repetition is acknowledged but ignored while their job is pending."""
+    broken_in_series: tuple[tuple[str, str], ...] = ()
+    """The reads that fail after serial writes too, each with those writes."""
 
 
 OfFlows = TimedFlows | CheckedFlows | ResumedFlow | PerishedFlows

@@ -66,6 +66,7 @@ class BrokenReads:
         for order in (each for each in orders if each not in self._exempt):
             run = await runner.in_order(start, order)
             self._exempt[order] = await self._failing(run.stage, runner.session.reads)
+            runner.excuse_reads(self._exempt[order], order)
 
     async def _failing(self, stage: Stage, reads: Collection[Entry]) -> dict[Entry, Reply]:
         runner = self.runner

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
@@ -56,6 +56,7 @@ class Observations(NamedTuple):
 
     gaps: Sequence[Gap]
     notes: Sequence[str]
+    broken_in_series: Collection[tuple[str, str]] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,7 +109,8 @@ class Conclusion:
 
     def observations(self) -> Observations:
         gaps = list(gaps_of(self.search))
-        return Observations(gaps, [*self._omissions(gaps), *map(Routine, self._routine_notes())])
+        notes = [*self._omissions(gaps), *map(Routine, self._routine_notes())]
+        return Observations(gaps, notes, self.search.runner.broken_in_series)
 
     def record(self, *, is_dry: bool) -> None:
         self.record_findings()
@@ -170,7 +172,9 @@ class Conclusion:
             data["advisories"] = _with_evidence([*self._undecided(), *advisories])
             verdict = Verdict(Result.PASSED, measured, data=data, remarks=remarks)
             if all(known for _, known in findings):
-                self.recorder.record_at_once(self.block.location, TEXT, _explored(verdict, tally))
+                broken = {read for each in stacks for read in each.broken_in_series}
+                claim = _explored(verdict, tally, broken)
+                self.recorder.record_at_once(self.block.location, TEXT, claim)
                 return
         self.recorder.record_expectation(self.block.location, TEXT, verdict)
 
@@ -394,14 +398,15 @@ class Conclusion:
             yield f"not compared, because they differ between equal runs: {some_names(random)}"
 
 
-def _explored(verdict: Verdict, tally: Tally) -> Explored:
+def _explored(verdict: Verdict, tally: Tally, broken: Collection[tuple[str, str]] = ()) -> Explored:
     def trials(kind: Excuse) -> tuple[DifferentTrial, ...]:
         return tuple(
             DifferentTrial(e.call, (*e.tables,)) for e in tally.excused if e.excuse is kind
         )
 
     repeated = tuple(entry.call.name for entry in tally.one_job_at_a_time)
-    return Explored(verdict, trials(Excuse.OTHER_REQUESTS), trials(Excuse.BOOKKEEPING), repeated)
+    different = trials(Excuse.OTHER_REQUESTS), trials(Excuse.BOOKKEEPING)
+    return Explored(verdict, *different, repeated, tuple(sorted(broken)))
 
 
 def _with_evidence(alarms: Sequence[Alarm]) -> list[dict[str, object]]:

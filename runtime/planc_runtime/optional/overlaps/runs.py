@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from itertools import groupby
@@ -56,6 +56,8 @@ class Runner:
     observer: Observer
     invariants: Invariants
     is_patient: bool = False
+    broken_in_series: set[tuple[str, str]] = field(default_factory=set)
+    """See `Explored.broken_in_series`."""
     _shared: dict[tuple[Start, Write], Run] = field(default_factory=dict)
 
     @contextmanager
@@ -123,6 +125,11 @@ class Runner:
             write.entry.is_stored_again = True
         await self.check_in_series(run)
         return run
+
+    def excuse_reads(self, reads: Iterable[Entry], order: Sequence[Write]) -> None:
+        """Note that no trial is blamed for these reads, because they fail after a serial order."""
+        writes = " and ".join(sorted({each.entry.call.name for each in order}))
+        self.broken_in_series.update((each.call.name, writes) for each in reads)
 
     async def check_in_series(self, run: Run) -> None:
         start = run.stage.start

@@ -67,6 +67,8 @@ class Views:
             wanted = max(2, len(seen) + 1)
             while len(seen) < wanted and (not seen or telltale_among(view, seen)):
                 seen.append(await self.read((await self._runner.in_order(start, order)).stage))
+            broken = [e for e in view if all(is_broken(each[e]) for each in (view, *seen))]
+            self._runner.excuse_reads(broken, order)
             if (found := telltale_among(view, seen)) and self._may_show_periodic_writes(found.read):
                 await self._read_during_periodic_writes(view, start, order)
             if (found := telltale_among(view, seen)) is None:
