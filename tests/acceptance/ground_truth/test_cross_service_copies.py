@@ -41,9 +41,11 @@ NODES = {
     "a stale replica": ("stale", "", "failed", "on n3, "),
     "a lag beyond the bound": ("lags_long", "", "failed", "on n3, "),
     "a lag within the bound": ("lags", "", "passed", "checked on n1, n2, n3"),
-    "a follower that refuses": ("503", "", "passed", "no result on n3"),
+    "a node that refuses": ("503", "", "inconclusive", "n3 failed reads"),
     "a follower that redirects": ("421", "", "passed", "no result on n3"),
-    "a follower that hangs": ("hangs", "", "passed", "no result on n3"),
+    "a node that hangs": ("hangs", "", "inconclusive", "n3 failed reads"),
+    "a node that starts slowly": ("warms_up", "", "passed", "checked on n1, n2, n3"),
+    "a stale node that starts slowly": ("warms_up_stale", "", "failed", "on n3, "),
     "a node that stays down": ("stale", "crash n3", "passed", "checked on n1, n2"),
     "another node stays down": ("stale", "crash n2", "failed", "on n3, "),
     "a node that has returned": ("stale", "crash n3\nstart n3", "failed", "on n3, "),
@@ -71,6 +73,35 @@ def test_a_check_that_can_end_early_reads_each_node(run, case):
 
     assert found == verdict, reason
     assert words in reason
+
+
+LOAD = "run traffic for 1s\n"
+SILENCES = {
+    "a load was refused too": ("followers_refuse", LOAD, "", "passed"),
+    "only the leader is asked": ("followers_refuse", PLACE, "on n1", "passed"),
+    "nothing shows the design": ("followers_refuse", PLACE, "", "inconclusive"),
+    "a rate limiter answers": ("429", PLACE, "", "passed"),
+    "a node was removed": ("503", f"{PLACE}stop n3 for good\n", "", "passed"),
+}
+
+
+@pytest.mark.parametrize(("behaviour", "setup", "on", "verdict"), SILENCES.values(), ids=SILENCES)
+def test_a_node_may_refuse_only_by_design(tmp_path, behaviour, setup, on, verdict):
+    body = setup + APPEARS.format(f"{COPY} {on}")
+    template = plan("copies", CLIENT, "mix place 100%\nclients 3\nrate 10/s", body, nodes=3)
+
+    found, reason = verdict_and_reason(tmp_path, template, behaviour)
+
+    assert found == verdict, reason
+
+
+def test_a_node_that_the_load_leaves_out_need_not_answer(tmp_path):
+    body = LOAD + CHECKS["appears"]
+    template = plan("copies", CLIENT, "mix place 100%\nrate 10/s\nnodes n1", body, nodes=3)
+
+    found, reason = verdict_and_reason(tmp_path, template, "503")
+
+    assert found == "passed", reason
 
 
 def test_a_shard_is_compared_with_itself(run):

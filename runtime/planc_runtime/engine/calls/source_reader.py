@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from planc_runtime.clients.exchange_text import error_text
+from planc_runtime.clients.routing import MISDIRECTED
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.errors import Inconclusive, StepFailed
@@ -37,6 +38,8 @@ class Unreadable:
     throttled: bool = field(default=False, compare=False)
     """True if a rate limiter refused the call."""
     timed_out: bool = field(default=False, compare=False)
+    referred: bool = field(default=False, compare=False)
+    """True if the node said that another one is responsible."""
 
 
 def errors_in(results: Mapping[str, Any]) -> list[str]:
@@ -60,6 +63,8 @@ class FailingQuery(NamedTuple):
     """Those that gave no data, as far as they are known."""
     is_silent: bool = False
     """Whether it timed out."""
+    is_deflected: bool = False
+    """Whether the answer was to ask elsewhere or later."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,6 +83,11 @@ class SourceReader:
         """Return a reader for calls that a healthy service may refuse."""
         return replace(self, failing={}, answered=set())
 
+    def unanswered(self) -> FailingQuery | None:
+        """Return a query that has only ever failed."""
+        failing = (each for query, each in self.failing.items() if query not in self.answered)
+        return next((each for each in failing if not each.is_deflected), None)
+
     async def read(self, step: Step) -> dict[str, Any]:
         """Return the value, or `Unreadable`, for each node that a step names."""
         try:
@@ -91,7 +101,8 @@ class SourceReader:
             unread = [each for each in found.values() if isinstance(each, Unreadable)]
             asked = frozenset(each.cluster for each in unread if each.cluster)
             is_silent = any(each.timed_out for each in unread)
-            self.failing[query] = FailingQuery(step, errors[0], asked, is_silent)
+            is_deflected = any(each.referred or each.throttled for each in unread)
+            self.failing[query] = FailingQuery(step, errors[0], asked, is_silent, is_deflected)
         else:
             self.failing.pop(query, None)
             self.answered.add(query)
@@ -141,8 +152,13 @@ class SourceReader:
             if reply.outcome is Outcome.UNKNOWN and "4xx" in client.unknown_on:
                 is_declared = client.absent_when is not None or str(status) in client.unknown_on
                 is_absent = status in _NOT_FOUND and not is_declared
-            timed_out = reply.reply_class is ReplyClass.TIMEOUT
-            return Unreadable(reason, is_absent, reply.cluster_tag.name, timed_out=timed_out)
+            return Unreadable(
+                reason,
+                is_absent,
+                reply.cluster_tag.name,
+                timed_out=reply.reply_class is ReplyClass.TIMEOUT,
+                referred=status in MISDIRECTED,
+            )
         fields = get_protocol(client.over, client.program).answer
         if client.operations[name].returns is not None or reply.value is not None or not fields:
             return reply.value

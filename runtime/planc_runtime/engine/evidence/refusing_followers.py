@@ -1,4 +1,4 @@
-"""The node at which final reads begin if the followers of a cluster refuse all requests.
+"""The nodes that may refuse reads by design, and the node at which final reads then begin.
 
 A final read waits 15 s for a node that refuses it, because that node may be starting, and may then
 show that it has lost data. A follower that refuses by design would only use up that time.
@@ -6,14 +6,17 @@ show that it has lost data. A follower that refuses by design would only use up 
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from math import inf
 
 from planc_runtime.clients.spec import Endpoint
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.results.summary import FaultSummary
+from planc_vocabulary.faults import DAMAGING
 
 
 def leader_if_followers_refuse(
@@ -39,3 +42,19 @@ def was_refused_before_faults(
         for each in requests
         if each.workload and each.completed is not None and each.completed < first_fault
     )
+
+
+def may_be_silent(node: ClusterNode, faults: Sequence[FaultSummary], phases: RunPhases) -> bool:
+    """A spare or a retired node may be no member, and one with damaged files may refuse."""
+    name = node.display_name
+    is_damaged = any(each.kind in DAMAGING for each in faults if name in each.targets)
+    return node.spare or is_damaged or was_left_down(name, {"stop"}, faults, phases)
+
+
+def was_left_down(
+    name: str, kinds: Collection[str], faults: Iterable[FaultSummary], phases: RunPhases
+) -> bool:
+    """Return whether only the end of a block has started the node with this display name again."""
+    own = (each for each in faults if each.kind in kinds and name in each.targets)
+    ends = [block.end for block in phases.blocks]
+    return any(fault.start < end <= (fault.end or inf) for fault in own for end in ends)

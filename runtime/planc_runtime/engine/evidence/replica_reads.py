@@ -6,11 +6,14 @@ import asyncio
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from math import inf
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.evidence.key_reader import PAUSE, Arguments, KeyReader, RetryTime
-from planc_runtime.engine.evidence.refusing_followers import was_refused_before_faults
+from planc_runtime.engine.evidence.refusing_followers import (
+    may_be_silent,
+    was_left_down,
+    was_refused_before_faults,
+)
 from planc_runtime.engine.overload.patience import PATIENCE
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.task_groups import run_concurrently
@@ -20,7 +23,7 @@ from planc_runtime.history.operation_kinds import OFF_ROUTE
 from planc_runtime.history.windows import CONVERGENCE
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.results.summary import FaultSummary
-from planc_vocabulary.faults import DAMAGING, FAULTS, HEALED_BY_START
+from planc_vocabulary.faults import FAULTS, HEALED_BY_START
 from planc_vocabulary.operation_verbs import LOCAL_READ
 
 _REJOIN = 3.0
@@ -114,9 +117,9 @@ class ReplicaReads:
         """Give a node the time to start and to rejoin, and doubt one that keeps failing."""
         answers, name = self._answers[node], self._name(node)
         if not answers:
-            may_be_silent, first = self._may_be_silent(node), _arguments(reference)[:1]
-            error = await self._ask(node, first, _REJOIN if may_be_silent else PATIENCE)
-            if not (answers or may_be_silent):
+            is_optional, first = self._may_be_silent(node), _arguments(reference)[:1]
+            error = await self._ask(node, first, _REJOIN if is_optional else PATIENCE)
+            if not (answers or is_optional):
                 self._report.doubts.append(
                     f"{name} failed final reads that other nodes answered: {error}; if it has no "
                     f"data, write `stop {name} for good` above this line; if only a leader "
@@ -130,18 +133,12 @@ class ReplicaReads:
             )
 
     def _may_be_silent(self, name: str) -> bool:
-        """A spare or a retired node may be no member, and one with damaged files may refuse."""
         nodes = self.reader.client_factory.topology.nodes_of(self.reader.cluster_tag.name or "")
         node = next(each for each in nodes if each.name == name)
-        own = (each for each in self.faults if node.display_name in each.targets)
-        is_damaged = any(each.kind in DAMAGING for each in own)
-        return node.spare or is_damaged or self._was_left_down(name, {"stop"})
+        return may_be_silent(node, self.faults, self.phases)
 
     def _was_left_down(self, node: str, kinds: Collection[str]) -> bool:
-        """Return whether only the end of a block has started a node again."""
-        own = (e for e in self.faults if e.kind in kinds and self._name(node) in e.targets)
-        ends = [block.end for block in self.phases.blocks]
-        return any(fault.start < end <= (fault.end or inf) for fault in own for end in ends)
+        return was_left_down(self._name(node), kinds, self.faults, self.phases)
 
     def _is_replaced_primary(self, node: str, reference: _Reads) -> bool:
         """After a promotion by hand, the old primary leads on until someone demotes it."""

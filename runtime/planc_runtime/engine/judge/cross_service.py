@@ -1,6 +1,7 @@
 """The verdicts on `appears` and `agrees with`, from what the polls have shown at each place.
 
-The calls as written decide whether the source can be read. A single node can only add a violation.
+The calls as written decide whether the source can be read. A single node can add a violation,
+or the doubt that it has never answered.
 """
 
 from __future__ import annotations
@@ -26,6 +27,10 @@ def judge_across_services(claim: AcrossServices) -> Verdict:
     else:
         by_node = {node: judge_polls(each) if each else None for node, each in claim.nodes}
         verdict = _worst(verdict, by_node)
+    if claim.silent_nodes and verdict.result is Result.PASSED:
+        node, error = claim.silent_nodes[0]
+        verdict = replace(verdict, result=Result.INCONCLUSIVE)
+        notes.append(f"{node} failed reads that other nodes answered: {error}; {_ADVICE}")
     if claim.sample is not None:
         share = "{:,} of {:,} operations".format(*claim.sample)
         notes.append(f"read back {share}: those that met a fault, and a sample of the rest")

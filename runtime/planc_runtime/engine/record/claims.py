@@ -294,6 +294,8 @@ class AcrossServices:
     """How many of how many operations were read back, unless all were."""
     dead_nodes: str = ""
     """Why a call can never be answered again."""
+    silent_nodes: tuple[tuple[str, str], ...] = ()
+    """The nodes that had to answer and never did, each with its last error."""
 
 
 @dataclass(frozen=True, slots=True)

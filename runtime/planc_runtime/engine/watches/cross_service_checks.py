@@ -35,7 +35,7 @@ from planc_runtime.engine.calls.source_reader import SourceReader, Unreadable, e
 from planc_runtime.engine.clients.sent_operations import sent_operations
 from planc_runtime.engine.evidence.cross_service_confirmation import Confirmation
 from planc_runtime.engine.evidence.cross_service_lookups import Lookups
-from planc_runtime.engine.evidence.cross_service_replicas import with_replicas
+from planc_runtime.engine.evidence.cross_service_replicas import Attendance, with_replicas
 from planc_runtime.engine.evidence.cross_service_rounds import Pair, Rounds
 from planc_runtime.engine.judge.cross_service import judge_across_services, judge_polls
 from planc_runtime.engine.judge.fault_evidence import faults_of
@@ -103,6 +103,8 @@ class CrossServiceChecks:
     """False for the additional check of a single node."""
     as_written: asyncio.Future[Polled] | None = None
     """For such a check, what the calls as written have shown."""
+    needs_each_node: bool = True
+    """False if only a violation matters, so that no silent node is awaited."""
     sample: Sequence[Operation] | None = None
     """The operations to which a check is limited."""
 
@@ -117,7 +119,8 @@ class CrossServiceChecks:
 
     async def check(self, wanted: Appears | Agrees, *, is_timed: bool = True) -> Verdict:
         """Return the verdict without a claim, for a caller that acts on it."""
-        return judge_across_services(await self.watch(wanted, is_timed=is_timed))
+        checks = replace(self, needs_each_node=False)
+        return judge_across_services(await checks.watch(wanted, is_timed=is_timed))
 
     async def watch(self, wanted: Appears | Agrees, *, is_timed: bool = True) -> AcrossServices:
         within = check_limit(limits.TIME_BOUND, number(wanted.within, self.context.scope()))
@@ -159,14 +162,16 @@ class CrossServiceChecks:
     ) -> AcrossServices:
         main: asyncio.Future[Polled] = asyncio.get_running_loop().create_future()
 
-        async def check(variant: Appears | Agrees, reader: SourceReader, node: str) -> Polled:
+        async def check(
+            variant: Appears | Agrees, reader: SourceReader, node: str, start: float
+        ) -> Polled:
             pace = self.pace.of_node(node)
             checks = replace(self, reader=reader, pace=pace, is_as_written=not node)
             checks = replace(checks, as_written=main) if node else checks
             if isinstance(variant, Appears):
-                polled = await checks._appears(variant, since, within, is_timed)
+                polled = await checks._appears(variant, start, within, is_timed)
             else:
-                polled = await checks._agrees(variant, since, within, is_timed)
+                polled = await checks._agrees(variant, start, within, is_timed)
             if not node:
                 main.set_result(polled)
             return polled
@@ -174,8 +179,11 @@ class CrossServiceChecks:
         def has_failed(polled: Polled) -> bool:
             return judge_polls(polled).result is Result.FAILED
 
-        deadline = since + within
-        return await with_replicas(wanted, check, self.reader, self.replicas, deadline, has_failed)
+        finder = self.replicas
+        attendance = Attendance(finder, self.oplog, self.phases) if self.needs_each_node else None
+        return await with_replicas(
+            wanted, check, self.reader, finder, since, within, has_failed, attendance
+        )
 
     def _confirmation(self, within: float) -> Confirmation:
         is_under_load = self.phases.load_since is not None

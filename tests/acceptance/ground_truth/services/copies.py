@@ -12,21 +12,35 @@ class Copies(Service):
     def __init__(self, node):
         super().__init__(node)
         self.rows, self.reads, self.documents, self.merged = {}, itertools.count(), {}, {}
+        self.started = time.monotonic()
+
+    @property
+    def refuses(self):
+        return self.has("followers_refuse") and self.node.name != "n1"
 
     async def on_place(self, _, value):
+        if self.refuses:
+            return Status(503)
         self.rows[value] = time.monotonic()
+        return None
 
     async def on_table(self, age):
         return [row for row, at in self.rows.items() if at + int(age or 0) <= time.monotonic()]
 
     async def on_copy(self, primary):
+        if self.refuses:
+            return Status(503)
         behaviour = self.behaviour if self.node.name == "n3" else ""
         if behaviour.isdigit():
             return Status(int(behaviour))
+        if behaviour.startswith("warms_up") and time.monotonic() < self.started + 20:
+            return Status(503)
         if behaviour == "hangs":
             await asyncio.sleep(FOREVER)
         reader, writer = await asyncio.open_connection(primary, self.node.ports["http"])
-        age = {"lags": 2, "lags_long": 4, "stale": FOREVER}.get(behaviour, 0)
+        age = {"lags": 2, "lags_long": 4, "stale": FOREVER, "warms_up_stale": FOREVER}.get(
+            behaviour, 0
+        )
         writer.write(b"GET /table/%d HTTP/1.1\r\n\r\n" % age)
         await reader.readuntil(b"\r\n\r\n")
         rows = json.loads(await reader.readuntil(b"}"))["value"]
