@@ -2,7 +2,7 @@
 
 A command claims its outputs before it replaces or deletes anything, and the claim fails if they
 hold a file that the record lacks. Afterwards it records what they hold. In between, and so after a
-kill, everything in a claimed output counts as planc's.
+kill, everything in a claimed output counts as planc's, unless `scenario_files` knows better.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TypedDict
 
+from planc_host import scenario_files
 from planc_host.git_exclusion import exclude_names
 from planc_host.system_calls import locks
 
@@ -73,6 +74,9 @@ def claim(folder: Path, outputs: Sequence[Output], *, ends_with_lock: bool = Fal
     with _entries(folder) as entries:
         _require_own(folder, outputs, entries)
         for each in outputs:
+            if next(_added_by_others(folder, each.names), None):
+                # Only their signatures have vouched for them, which a later claim would not see.
+                scenario_files.forget(folder / each.names[0])
             entry = _Entry(names=list(each.names), files=None, ends_with_lock=ends_with_lock)
             entries[each.names[0]] = entry
         exclude_names(folder, (n for e in entries.values() for n in e["names"]), _WORKING_FILES)
@@ -99,7 +103,9 @@ def record(folder: Path, outputs: Sequence[Output] | None = None) -> None:
     with suppress(OSError), _entries(folder) as entries:
         for key, entry in entries.items():
             if key in keys or (outputs is None and entry["ends_with_lock"]):
-                entry["files"] = dict(_fingerprints(folder, entry["names"]))
+                found = _fingerprints(folder, entry["names"])
+                foreign = set(_added_by_others(folder, entry["names"]))
+                entry["files"] = {name: mark for name, mark in found if name not in foreign}
                 entry["ends_with_lock"] = False
 
 
@@ -126,11 +132,21 @@ def _require_own(folder: Path, outputs: Sequence[Output], entries: Mapping[str, 
     recorded = {pair for each in entries.values() for pair in (each["files"] or {}).items()}
     claimed = {name for each in entries.values() if each["files"] is None for name in each["names"]}
     for output in outputs:
+        if added := next(_added_by_others(folder, claimed.intersection(output.names)), None):
+            raise ForeignFileError(folder / added, is_changed=False)
         found = _fingerprints(folder, [name for name in output.names if name not in claimed])
         foreign = (pair[0] for pair in found if pair not in recorded)
         name = next((e for e in foreign if claimed.isdisjoint(_with_parents(e))), None)
         if name is not None and not _was_written_without_record(folder, output, recorded):
             raise ForeignFileError(folder / name, is_changed=name in dict(recorded))
+
+
+def _added_by_others(folder: Path, names: Iterable[str]) -> Iterator[str]:
+    for name in names:
+        if name.endswith("/scenarios"):
+            found = scenario_files.foreign_files(folder / name)
+            files = (each for each in found if each.name not in _WITHOUT_CONTENT)
+            yield from (each.relative_to(folder).as_posix() for each in files)
 
 
 def _with_parents(name: str) -> list[str]:

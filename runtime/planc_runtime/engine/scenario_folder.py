@@ -10,6 +10,7 @@ from pathlib import Path
 
 from planc_host.output_folders import file_name
 from planc_host.private_folders import SCRATCH_VARIABLE, parent_of_private_folders
+from planc_host.scenario_files import own_entries
 from planc_host.system_calls.paths import IGNORES_LETTER_CASE
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.errors import CannotRun
@@ -96,7 +97,7 @@ class RunFolders:
                 (self.top / self._names[number]).rename(self.top / name)
 
     def _set_aside(self) -> None:
-        entries = [each for each in self.top.iterdir() if each.name not in self._names]
+        entries = [each for each in own_entries(self.top) if each.name not in self._names]
         (target := self.top / self._names[-1]).mkdir()
         for each in entries:
             each.rename(target / each.name)

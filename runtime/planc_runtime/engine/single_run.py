@@ -12,7 +12,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from planc_host import optional_parts
+from planc_host import optional_parts, scenario_files
 from planc_host.kept_secrets import export_kept_secrets
 from planc_host.platform_support import with_backend
 from planc_host.private_folders import parent_of_private_folders
@@ -74,6 +74,7 @@ def run_once(
     """Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc."""
     plan, clusters = config.declaration.plan, config.declaration.clusters
     with writing(config.output):
+        scenario_files.begin(config.output)
         write_masked(summary, config.output)
         copy_plan(plan, config.output)
     has_other_user = any(each.service.user for cluster in clusters for each in cluster.members)

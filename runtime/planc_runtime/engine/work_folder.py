@@ -12,6 +12,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+from planc_host import scenario_files
 from planc_host.output_folders import COVERAGE
 from planc_host.private_folders import parent_of_private_folders, private_folder
 from planc_runtime.engine.scenario_folder import writing
@@ -40,8 +41,10 @@ class WorkFolder:
     def publish(self) -> None:
         """Move the files to the output folder. They must be sealed. Raises CannotRun."""
         with writing(self.output):
+            scenario_files.announce(self.output, self.path)
+            names = (each for each in os.listdir(self.path) if each != scenario_files.LIST)
             # The summary comes last, so that a verdict always has its evidence.
-            for name in sorted(os.listdir(self.path), key=lambda each: each == SUMMARY):
+            for name in sorted(names, key=lambda each: each == SUMMARY):
                 _move(self.path / name, self.output / name)
 
     def _rewrite(self, file: Path) -> bool:

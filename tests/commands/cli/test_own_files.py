@@ -13,7 +13,8 @@ import pytest
 
 from planc.execution.runner.report_pipeline import RunReports
 from planc.optional.runner_image import builder
-from planc_host import written_files
+from planc_host import scenario_files, written_files
+from planc_runtime.engine.scenario_folder import RunFolders
 from planc_runtime.errors import CannotRun
 from planc_runtime.report.__main__ import main as render_again
 from planc_runtime.report.results_reader import plan_folders
@@ -144,6 +145,51 @@ def test_what_a_killed_run_has_left_is_replaced(project, planc):
 
     assert planc("run").status == 0
     assert left.read_text() != MINE
+
+
+def run_until_killed(planc, monkeypatch):
+    """Leave what a run leaves that is killed just before its end."""
+    with monkeypatch.context() as patch:
+        patch.setattr("planc_host.report_dir_lock.record", lambda _: None)
+        assert planc("run").status == 0
+    claim_for_run(Path("reports"), outputs_of_run(["small"]))
+
+
+@pytest.mark.parametrize("has_ended", [False, True], ids=["after a kill", "during a run"])
+def test_a_file_that_is_added_to_claimed_results_survives(project, planc, monkeypatch, has_ended):
+    run_until_killed(planc, monkeypatch)
+    names = (f"{SCENARIO}/notes.txt", f"{SCENARIO}/logs/notes.log", "small/scenarios/list.txt")
+    paths = [put(name) for name in (*names, f"{SCENARIO}/mine/notes.txt")]
+    if has_ended:
+        written_files.record(Path("reports"))
+
+    while paths:
+        done = planc("run")
+        assert (done.status, {each.read_text() for each in paths}) == (2, {MINE})
+        (named,) = (each for each in paths if f"would replace `{each}`" in done.err)
+        named.unlink()
+        paths.remove(named)
+    assert planc("run").status == 0
+
+
+@pytest.mark.parametrize("keep", [shutil.copytree, shutil.move])
+def test_a_scenario_that_is_kept_after_a_kill_survives(project, planc, monkeypatch, keep):
+    run_until_killed(planc, monkeypatch)
+    keep(Path("reports", SCENARIO), kept := Path("reports", f"{SCENARIO}-kept"))
+
+    assert planc("run").status == 2
+    assert (kept / "summary.json").is_file()
+
+
+def test_a_file_in_the_folder_of_a_running_scenario_stays_there(project):
+    folders = RunFolders(Path("reports", SCENARIO))
+    folders.begin("stress")
+    scenario_files.begin(folders.top)
+    note = put(f"{SCENARIO}/notes.txt")
+
+    folders.keep(folders.begin("declared"), {})
+
+    assert note.read_text() == MINE
 
 
 @pytest.mark.parametrize(

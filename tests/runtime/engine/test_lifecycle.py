@@ -111,7 +111,7 @@ def test_a_killed_run_leaves_no_node_and_no_passed_scenario(project: Any) -> Non
     assert processes_below(project.root) == []
     folder = project.root / "reports/demo/tiny/scenarios/test_it_works"
     assert ScenarioSummary.read(folder).verdict is ScenarioVerdict.INTERRUPTED
-    assert sorted(each.name for each in folder.rglob("*.*")) == ["source.plan", "summary.json"]
+    assert sorted(each.name for each in folder.rglob("?*.*")) == ["source.plan", "summary.json"]
 
 
 def test_a_deadlock_of_the_simulation_is_inconclusive_and_says_who_waits(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
+from planc_host.scenario_files import LIST
 from planc_runtime.errors import PlancError
 from planc_runtime.results.summary import ScenarioSummary
 
@@ -23,7 +24,7 @@ def render_report(run: Path | None, reports: Path, title: str, replay: str) -> P
     folder = reports / summary.plan / "scenarios" / run.name
     try:
         # The data of the nodes can be large, and no report shows it.
-        shutil.copytree(run, folder, symlinks=True, ignore=shutil.ignore_patterns(_NODE_DATA))
+        shutil.copytree(run, folder, symlinks=True, ignore=shutil.ignore_patterns(_NODE_DATA, LIST))
         names = {"title": title, "plan_title": title, "replay": replay}
         summary.model_copy(update=names).write(folder)
         return render(analyze(reports)).index
