@@ -82,6 +82,12 @@ def test_the_verdict_agrees_with_an_independent_client(
     seen = Counter(result for sent, result in lines if float(sent) >= began)
     lost = seen.total() - seen["200"]
     [(summary, _)] = outcome.scenarios.values()
+    if bug == "wrong targetPort":
+        # No request ever works, so planc injects no fault.
+        assert lost == seen.total() > 0, seen
+        assert summary.verdict.value == "inconclusive", outcome.output
+        assert "`targetPort` is 8081" in " ".join(outcome.output.split())
+        return
     [load] = summary.workloads
     print(
         f"\n{bug}, {fault}: planc {summary.verdict.value} and lost {load.operations - load.ok} of "
