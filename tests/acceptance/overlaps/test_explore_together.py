@@ -248,3 +248,13 @@ def test_a_read_that_also_fails_in_series_is_an_excuse(tmp_path, mode, count):
     texts = [e.text for e in summary.expectations[-1].excuses if e.name == "broken in series"]
     assert (summary.verdict, len(texts)) == ("passed", count)
     assert all("api.programme after api.cancel" in each for each in texts)
+
+
+@pytest.mark.parametrize(("mode", "harms"), [("garbles", ["broken-read"]), ("garbles mutex", [])])
+def test_a_read_that_an_overlap_breaks_fails_although_the_tables_are_right(tmp_path, mode, harms):
+    block = ["call api.tip()", "call api.programme()"]
+
+    summary = explore(tmp_path, mode, block, arguments=("run", "--calls", "api.tip,api.tip"))
+
+    assert [each.split()[0] for each in findings(summary)] == harms
+    assert summary.verdict == ("failed" if harms else "passed")

@@ -26,6 +26,8 @@ TABLES = {
 }
 cached_seats = {}
 bookings = []
+till = threading.Lock()
+garbled = threading.Event()
 
 
 class Refused(Exception):
@@ -142,6 +144,15 @@ def tip(sql):
             again("insert into tips (cents) values (100)")
 
 
+@contextmanager
+def till_open():
+    """With "garbles", two tips that overlap ruin the state in memory."""
+    if till.locked():
+        garbled.set()
+    with till:
+        yield
+
+
 def cancel(sql, show):
     load(sql, show)
     if "keeps_show" not in MODE:
@@ -151,6 +162,8 @@ def cancel(sql, show):
 
 
 def programme(sql):
+    if garbled.is_set():
+        raise RuntimeError("the till is garbled")
     prices = dict(sql("select show_id, cents from prices"))
     return [[title, prices[show]] for show, title in sql("select id, title from shows")]
 
@@ -180,7 +193,8 @@ class Handler(BaseHTTPRequestHandler):
 
     def call(self, route, arguments):
         token = self.headers.get("Authorization", "").removeprefix("Bearer ")
-        with MUTEX, unit() as sql:
+        counted = till_open() if route is tip and "garbles" in MODE else nullcontext()
+        with MUTEX, counted, unit() as sql:
             if route is not login and not sql(
                 f"select 1 from sessions where token = ?{SHARE}", token
             ):

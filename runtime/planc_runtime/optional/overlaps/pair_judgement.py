@@ -152,7 +152,7 @@ class PairJudge:
         view = await self._view(run, has_right_tables=difference is None) if is_open else {}
         # If the tables prove the harm, the reads only add to the evidence of its confirmation.
         is_proven = not is_open and runner.session.may_restore and not runner.is_patient
-        if not is_proven and (difference or any(map(is_broken, run.replies))):
+        if not is_proven and (difference or any(map(is_broken, (*run.replies, *view.values())))):
             broken, _ = await self.reads.after(run.stage, run.stage.start, self._orders(run))
             alarm = replace(alarm, broken=broken)
         is_doubtful = is_open and (difference or self._has_unusual_answer(run))
