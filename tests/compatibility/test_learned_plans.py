@@ -13,8 +13,8 @@ filled in, and with the verdict of its first scenario.
 
 `ninth_release/learned/ledger` is the plan of a recording of 0.9.0, with an incident in its block.
 `tenth_release/learned/ledger` is the same recording with 0.9.5 (8e6c2b48), and has a `setup once`.
-`eleventh_release/learned/ledger` is that of 0.10.0 (a5dba293), and `twelfth_release/learned/ledger`
-that of 0.11.0.
+`eleventh_release/learned/ledger` is that of 0.10.0 (a5dba293), `twelfth_release/learned/ledger`
+that of 0.11.0, and `thirteenth_release/learned/ledger` that of 0.12.0.
 """
 
 import json
@@ -41,6 +41,7 @@ LEARNED = {
     "ledger-0.9.5": "tenth_release/learned/ledger",
     "ledger-0.10.0": "eleventh_release/learned/ledger",
     "ledger-0.11.0": "twelfth_release/learned/ledger",
+    "ledger-0.12.0": "thirteenth_release/learned/ledger",
 }
 COMMANDS = {
     "stored": ("pytest", "-q", *STORED_MODULES, "--planc-backend", "local", "generated"),
@@ -85,7 +86,9 @@ def test_the_stored_checksums_tell_an_edit_from_a_learned_line(project: Path) ->
         ("ledger-0.9.5", "recompiled"),
         ("ledger-0.10.0", "recompiled"),
         ("ledger-0.11.0", "stored"),
+        ("ledger-0.12.0", "stored"),
         pytest.param("ledger-0.11.0", "recompiled", marks=pytest.mark.nightly),
+        pytest.param("ledger-0.12.0", "recompiled", marks=pytest.mark.nightly),
         pytest.param("guestbook", "recompiled", marks=pytest.mark.nightly),
         pytest.param("notes-0.8.0", "recompiled", marks=pytest.mark.nightly),
     ],

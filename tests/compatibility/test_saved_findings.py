@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from planc_vocabulary.simulator_versions import CURRENT
 from support import launch
 
 pytestmark = pytest.mark.process
@@ -33,4 +34,5 @@ def test_a_finding_shows_its_bug(tmp_path, finding):
 
     status, healthy = run("healthy")
     assert (status, healthy["verdict"]) == (0, "passed")
-    assert "planc tried 20 seeds" in healthy["seed_search"]
+    is_of_earlier_simulator = f"simulator {CURRENT}\n" not in finding.read_text("utf-8")
+    assert ("planc tried 20 seeds" in healthy["seed_search"]) == is_of_earlier_simulator

@@ -3,8 +3,9 @@
 import json
 import shutil
 import sqlite3
-from contextlib import closing
+from contextlib import closing, redirect_stdout
 from fnmatch import fnmatch
+from io import StringIO
 from pathlib import Path
 
 import pytest
@@ -13,6 +14,8 @@ from planc.execution.impact.line_coverage_store import load_measurements
 from planc.optional.hunt.corpus import Corpus
 from planc.optional.init.printing.merging.checksums import Checksums
 from planc_formats.migrations import upgrade_trends
+from planc_host.scenario_files import foreign_files
+from planc_runtime import recheck
 from planc_runtime.engine.evidence.baseline_store import BaselineStore
 from planc_runtime.history.loader import read_histories
 from planc_runtime.report.trend_store import SCHEMA
@@ -81,6 +84,20 @@ def check_events(path):
     assert all(each.fault_kind for each in events if isinstance(each, FaultEvent)), path
 
 
+def check_verdict(path):
+    with redirect_stdout(StringIO()) as output:
+        recheck.main([str(path.parent)])
+    verdict = document(path.with_name("summary.json"))["verdict"]
+    assert f"verdict: {verdict}" in output.getvalue().splitlines(), path
+
+
+def check_own_files(path):
+    added = path.with_name("notes.txt")
+    added.touch()
+    assert list(foreign_files(path.parents[1])) == [added]
+    added.unlink()
+
+
 def check_trends(path):
     with closing(sqlite3.connect(path)) as database:
         stored = database.execute("SELECT id FROM runs ORDER BY rowid").fetchall()
@@ -123,6 +140,8 @@ CHECKS = {
     "*/gates.json": lambda path: check_record(path, read_gates(path.parent)),
     "*/history.jsonl": check_history,
     "*/events.jsonl": check_events,
+    "*/record.jsonl": check_verdict,
+    "*/.planc-written": check_own_files,
     "*/trends.sqlite": check_trends,
     "*/baselines/*.json": check_baseline,
     "*/corpus/*.json": check_corpus,

@@ -1,4 +1,4 @@
-"""The scenarios of recovery of releases 0.6.0 to 0.11.0 keep their verdicts and reports.
+"""The scenarios of recovery of releases 0.6.0 to 0.12.0 keep their verdicts and reports.
 
 In 0.6.0, `plans/recovery` has faults, flows, `tags serves-again`, and clusters whose nodes have the
 same name. Release 0.7.0 adds its new forms. The plan of 0.8.0 has only what is new: `steps`, the
@@ -7,11 +7,14 @@ bundled library without a copy, the promises of a cluster, and the confirmations
 That of 0.9.5 (8e6c2b48) has lines that read a status, and `steps` whose arguments choose nodes.
 That of 0.10.0 (a5dba293) has variables, parts, a clean-up, rows from a file and a forwarding mock.
 That of 0.11.0 has defaults, cells that keep their text, a mock that crashes, and a stale replica.
+That of 0.12.0 uses the five rules of the language, and its scenarios have a `record.jsonl`.
 
 `stored/recovery_reports` is the run with seed 5, without the pages and the files that only join
 those of the scenarios. From 0.8.0 on, it also omits the trends and the messages between nodes.
+From 0.12.0 on, it omits `.planc-files.json`, whose checksum of `run.json` covers the original path.
 """
 
+import html
 import shutil
 from pathlib import Path
 
@@ -33,6 +36,7 @@ TOTALS = {
     "tenth_release": "1 failed, 2 passed",
     "eleventh_release": "1 failed, 4 passed",
     "twelfth_release": "1 failed, 5 passed",
+    "thirteenth_release": "1 failed, 2 passed",
 }
 OUTAGES = ("14 got 500", "still ends with timeout")
 STORY = ("POST /write/traffic-0", "during the request; n1 was the leader")
@@ -44,6 +48,7 @@ FAILURE_TEXTS = {
     "tenth_release": ("n1 was the leader",),
     "eleventh_release": ("n1 was the leader", "the answers of the leader are lost"),
     "twelfth_release": ("n1 was the leader", "stale on n1, while n2 has it"),
+    "thirteenth_release": ("n1 was the leader", "value was 1"),
 }
 REPORTS = Path("stored/recovery_reports")
 SCENARIOS = Path("recovery/stores/scenarios")
@@ -61,7 +66,11 @@ def project(release: Path, tmp_path: Path) -> Path:
 
 @pytest.mark.parametrize(
     ("release", "module"),
-    [("twelfth_release", "stored"), *((each, "recompiled") for each in TOTALS)],
+    [
+        ("twelfth_release", "stored"),
+        ("thirteenth_release", "stored"),
+        *((each, "recompiled") for each in TOTALS),
+    ],
     indirect=["release"],
 )
 def test_the_scenarios_keep_their_verdicts(
@@ -84,7 +93,7 @@ def test_the_reports_can_be_rebuilt_with_their_failures(release: Path, project: 
 
     assert TOTALS[release.name] in done.stdout, done.stdout + done.stderr
     assert verdicts(reports) == verdicts(release / REPORTS)
-    page = (reports / "recovery/stores/index.html").read_text("utf-8")
+    page = html.unescape((reports / "recovery/stores/index.html").read_text("utf-8"))
     titles = [title(each) for each in (reports / SCENARIOS).iterdir()]
     assert titles
     assert [each for each in titles if each not in page] == []
