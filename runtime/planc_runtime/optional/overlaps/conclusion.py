@@ -361,11 +361,6 @@ class Conclusion:
             yield f"not needed, because they could show nothing new: {some_names(needless)}"
         if tally.void:
             yield f"{plural(tally.void, 'trial')} tested nothing: no call was held or accepted"
-        if tally.behind_mutex:
-            yield (
-                f"in {plural(tally.behind_mutex, 'trial')}, the service made the second call wait; "
-                "a lock of one process or one session does not stop other replicas or users"
-            )
         for reason in dict.fromkeys(tally.unreached_limits.values()):
             names = [e.call.name for e, own in tally.unreached_limits.items() if own == reason]
             yield f"not tried at a limit, because {reason}: {some_names(names)}"
@@ -406,7 +401,7 @@ def _explored(verdict: Verdict, tally: Tally, broken: Collection[tuple[str, str]
 
     repeated = tuple(entry.call.name for entry in tally.one_job_at_a_time)
     different = trials(Excuse.OTHER_REQUESTS), trials(Excuse.BOOKKEEPING)
-    return Explored(verdict, *different, repeated, tuple(sorted(broken)))
+    return Explored(verdict, *different, repeated, tuple(sorted(broken)), (*tally.behind_mutex,))
 
 
 def _with_evidence(alarms: Sequence[Alarm]) -> list[dict[str, object]]:

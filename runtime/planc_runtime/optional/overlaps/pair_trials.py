@@ -358,7 +358,8 @@ class Pair:
                 # The hold has not stopped the call, as on SQLite without a busy timeout.
                 self._give_up_holds()
                 raise Void
-            self._tally.behind_mutex += is_stalled and is_second_silent()
+            if is_stalled and is_second_silent():
+                self._tally.behind_mutex.append(self.entries[second].call.name)
             if trial.is_late or any(each.changes for index, each in order if index == first):
                 await self._await_workers()
             order += [(second, each) for each in watch.statements[len(order) :]]

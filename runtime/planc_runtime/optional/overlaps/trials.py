@@ -316,8 +316,8 @@ class Tally:
     """The same for the trials that a write needs, and in which planc could not stop it."""
     single_workers: set[str] = field(default_factory=set)
     """The clusters that have answered nothing while one request was held."""
-    behind_mutex: int = 0
-    """The trials in which the service itself has made the second call wait."""
+    behind_mutex: list[str] = field(default_factory=list)
+    """See `Explored.behind_mutex`."""
     unrepeatable: list[Entry] = field(default_factory=list)
     unconfirmed: list[Alarm] = field(default_factory=list)
     """The harms whose trials could not be repeated."""
