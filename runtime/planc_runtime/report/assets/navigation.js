@@ -43,7 +43,7 @@ class Navigation {
     this.sections.forEach((section, n) => { section.open = place.expanded[n]; });
     await this.drawn();
     [...this.scenarios.values()].forEach((scenario, n) => scenario.restore(place.scenarios[n]));
-    scrollTo({ top: place.top, behavior: "instant" });
+    scrollTo({ top: place.top });
   }
 
   async showAddressed() {
@@ -53,7 +53,7 @@ class Navigation {
     const scenario = target && target.closest("details.scenario");
     if (scenario) scenario.open = true;
     await this.drawn();
-    if (target) (scenario || target).scrollIntoView({ behavior: "instant" });
+    if (target) (scenario || target).scrollIntoView();
   }
 
   drawn() {
