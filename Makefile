@@ -1,9 +1,8 @@
-# These two commands do all set-up on a host that has only Python 3.11 or later:
+# These two commands do all set-up on a host that has only Python 3.15 or later:
 #   make run    tests a simulated Raft store with coverage and a real etcd, and then catches a planted bug
 #   make test   runs the fast unit tests and one scenario on a real server
-# A distribution's Python is built with profile-guided optimization, and is faster than pyenv's.
-IS_FAST_PYTHON := /usr/bin/python3 -c 'import ensurepip, sys; sys.exit(sys.version_info[:2] != (3, 11))' 2>/dev/null
-PYTHON ?= $(shell $(IS_FAST_PYTHON) && echo /usr/bin/python3 || echo python3)
+# The path has no links, because a node that runs as another user cannot follow one in a home folder.
+PYTHON ?= $(realpath $(shell $$(command -v python3.15 || echo python3) -c 'import sys; print(sys.executable)'))
 VENV   ?= .venv
 BIN    := $(VENV)/bin
 
@@ -68,9 +67,9 @@ durations:
 bytecode: $(VENV)/.for-test
 	$(BIN)/python -m compileall -q -j 0 compiler grammar runtime
 
-# The demo, from a wheel, on the other supported versions of Python, and with the lowest dependencies.
+# The demo from a wheel, with the newest and with the lowest dependencies.
 interpreters: $(VENV)/.for-test
-	.ci/interpreters --demo 3.12 3.13 3.14 3.15 lowest
+	.ci/interpreters --demo 3.15 lowest
 
 # Coverage is a separate target, because it nearly doubles the CPU time.
 coverage: $(VENV)/.for-test

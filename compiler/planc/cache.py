@@ -80,7 +80,7 @@ class Inputs:
                 with open(locate(self.root, path), "rb") as file:
                     data = file.read()
                 self._found[path] = data, content_hash(data)
-            except (OSError, ValueError):
+            except OSError, ValueError:
                 self._found[path] = None
         return self._found[path]
 

@@ -25,7 +25,7 @@ redis = planc.library("@planc/redis.plan")
 store = planc.cluster(
     "store",
     planc.nodes(3, redis.redis),
-    planc.nodes(3, redis.sentinel, name="s"),
+    planc.nodes(3, redis.sentinel_2b7847, name="s"),
     set={"appendonly": "no"},
 )
 

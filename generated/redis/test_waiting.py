@@ -25,7 +25,7 @@ redis = planc.library("@planc/redis.plan")
 store = planc.cluster(
     "store",
     planc.nodes(3, redis.redis),
-    planc.nodes(3, redis.sentinel, name="s"),
+    planc.nodes(3, redis.sentinel_2b7847, name="s"),
     set={"appendonly": "no"},
 )
 
@@ -33,7 +33,7 @@ store = planc.cluster(
 strict = planc.cluster(
     "strict",
     planc.nodes(3, redis.redis),
-    planc.nodes(3, redis.sentinel, name="s"),
+    planc.nodes(3, redis.sentinel_2b7847, name="s"),
     set={
         "appendonly": "no",
         "wait_replicas": 2,

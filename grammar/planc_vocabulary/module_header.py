@@ -25,7 +25,7 @@ def generated_from(path: str | os.PathLike[str]) -> str | None:
     try:
         with open(path, encoding="utf-8-sig") as file:
             return source_in(file.readline())
-    except (OSError, UnicodeDecodeError):
+    except OSError, UnicodeDecodeError:
         return None
 
 
@@ -54,5 +54,5 @@ def read_module(path: str | os.PathLike[str]) -> str | None:
         # Git may check a module out with CRLF, which does not make it stale.
         with open(path, encoding="utf-8-sig") as file:
             return file.read()
-    except (OSError, UnicodeDecodeError):
+    except OSError, UnicodeDecodeError:
         return None

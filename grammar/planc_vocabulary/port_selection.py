@@ -3,9 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from typing import TypeVar
-
-T = TypeVar("T")
 
 ADDRESS_FIELDS = ("host", "port", "ports", "endpoint", "url")
 """The fields that nodes, clusters and mocks share."""
@@ -38,7 +35,7 @@ def url_scheme(name: str, number: int, *, uses_tls: bool) -> str:
     return _WITH_TLS.get(scheme, scheme) if uses_tls else scheme
 
 
-def having_port(
+def having_port[T](
     nodes: Iterable[T], port: str | None, ports_of: Callable[[T], Mapping[str, int]]
 ) -> list[T]:
     """Return the nodes that declare a port. A number that none declares selects all of them."""

@@ -57,7 +57,7 @@ def read_cached(
             if only_private and not _is_private(os.fstat(file.fileno())):
                 return None
             checksum, _, text = file.read().partition("\n")
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return text if checksum == _checksum(key, text) else None
 

@@ -25,7 +25,7 @@ def kept_secrets(root: Path) -> dict[str, str]:
     """A damaged file counts as empty, so that a run names the variable that it lacks."""
     try:
         found = json.loads(secrets_file(root).read_bytes())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return {}
     if not isinstance(found, dict):
         return {}

@@ -112,5 +112,5 @@ def _take(descriptor: int, path: Path) -> bool:
         locks.lock(descriptor, wait=False)
         # Its last holder may have removed the file, and a living run may have created a new one.
         return os.path.samestat(os.fstat(descriptor), path.stat())
-    except (BlockingIOError, FileNotFoundError):
+    except BlockingIOError, FileNotFoundError:
         return False

@@ -375,7 +375,7 @@ def _faults_during(path: Path, history: History) -> list[Fault]:
     """Return the faults during a history, if the scenario's summary is in the same folder."""
     try:
         summary = ScenarioSummary.read(path.parent)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return []
     last = max((operation.invoked for operation in history), default=0.0)
     # A summary does not tell which nodes have talked to each other.

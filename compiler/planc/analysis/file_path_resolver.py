@@ -106,7 +106,7 @@ def _real_path(root: Path, candidate: str) -> str | PathError | None:
         if not (path.is_file() and is_spelled_as_stored(root, candidate)):
             return None
         real = relative_path(os.path.realpath(path), os.path.realpath(root))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     if leaves_folder(real):
         return PathError(

@@ -23,7 +23,7 @@ def reason_of(resolver: ExpressionResolver, text: n.Text) -> str:
     return " ".join(resolver.plain(text, "the reason").split())
 
 
-def with_mark(resolver: ExpressionResolver, node: n.Node, step: _Step) -> _Step:
+def with_mark[Step: m.Item](resolver: ExpressionResolver, node: n.Node, step: _Step) -> _Step:
     """Return a resolved statement with the `xfail` of its syntax node, if that has one."""
     mark: n.KnownBug | None = getattr(node, "xfail", None)
     if mark is None:

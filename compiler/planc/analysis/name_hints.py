@@ -144,7 +144,7 @@ def _libraries(project: Project, path: str) -> Iterator[tuple[str, str]]:
         try:
             with Path(bundled_libraries.locate(project.root, each)).open(encoding="utf-8") as file:
                 text = file.read(_MAX_SEARCHED_CHARACTERS)
-        except (OSError, UnicodeError):
+        except OSError, UnicodeError:
             continue
         if re.search(r"^library\b", text, re.MULTILINE):
             yield each, text

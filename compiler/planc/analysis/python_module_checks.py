@@ -85,6 +85,6 @@ def pythonpath(root: Path) -> list[Path]:
     try:
         text = (root / "pyproject.toml").read_text("utf-8")
         options = tomllib.loads(text)["tool"]["pytest"]["ini_options"]["pythonpath"]
-    except (OSError, ValueError, KeyError, TypeError):
+    except OSError, ValueError, KeyError, TypeError:
         return []
     return [root / str(each) for each in (options.split() if isinstance(options, str) else options)]

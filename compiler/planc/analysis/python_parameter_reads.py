@@ -43,7 +43,7 @@ def parameters_read(root: Path, file: SourceTree, references: Iterable[str]) -> 
         for source in sources(module):
             try:
                 tree = syntax_tree(source.read_bytes())
-            except (OSError, ValueError, SyntaxError, RecursionError):
+            except OSError, ValueError, SyntaxError, RecursionError:
                 return None
             if (keys := _keys(tree)) is None:
                 return None

@@ -261,7 +261,7 @@ class _ScenarioResolver:
             span=table.span,
             columns=tuple(column.id for column in table.columns),
             rows=tuple(tuple(self.cell(cell) for cell in row) for row in table.rows),
-            details=tuple(map(self.row_details, table.rows, table.marks)),
+            details=tuple(map(self.row_details, table.rows, table.marks, strict=False)),
         )
 
     def row_details(

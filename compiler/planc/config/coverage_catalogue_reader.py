@@ -49,7 +49,7 @@ def read_catalogue(root: str | os.PathLike[str], file: str | None) -> Catalogue 
     try:
         text = decode_text(Path(root, file).read_bytes())
         rows = rows_in(text)
-    except (OSError, ValueError, yaml.YAMLError):
+    except OSError, ValueError, yaml.YAMLError:
         return None
     lines = text.splitlines()
     return Catalogue(file, {row: _line(row, lines) for row in rows})

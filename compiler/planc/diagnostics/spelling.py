@@ -66,7 +66,7 @@ def did_you_mean(word: str, known: Iterable[str]) -> str:
 
 def distance(a: str, b: str) -> int:
     # Numbered names differ only at their ends.
-    shared = sum(takewhile(bool, map(str.__eq__, a, b)))
+    shared = sum(takewhile(bool, map(str.__eq__, a, b, strict=False)))
     a, b = a[shared:], b[shared:]
     second_previous_row: list[int] = []
     previous_row = list(range(len(b) + 1))

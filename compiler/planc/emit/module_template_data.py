@@ -283,7 +283,7 @@ class _PlanModule(ModuleBuilder):
             found.append(planc("for_values", name, self.exprs.lower(loop.values)))
         if node.cases is not None:
             names = strings(tuple(parameters[each] for each in node.cases.columns))
-            rows = map(self.row, node.cases.rows, node.cases.details)
+            rows = map(self.row, node.cases.rows, node.cases.details, strict=False)
             found.append(planc("cases", names, spread(List(positional(*rows)))))
         return found
 

@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TypeVar
 
 from planc.model.base import Part
 
-P = TypeVar("P", bound=Part)
 
-
-def rewritten(part: P, replacement: Callable[[Part], Part]) -> P:
+def rewritten[P: Part](part: P, replacement: Callable[[Part], Part]) -> P:
     """Return a copy of a node in which `replacement` has mapped each descendant, leaves first."""
 
     def visit(value: object) -> object:

@@ -291,7 +291,7 @@ class Prerequisites:
             command = command.items[0]  # It may create the programs of the others.
         try:
             name = shlex.split(_static_text(command))[0]
-        except (ValueError, IndexError):
+        except ValueError, IndexError:
             yield (
                 command.span,
                 "the command is empty or has an unclosed quote",

@@ -57,7 +57,7 @@ class PythonReferenceChecker:
             return UnresolvedReference(
                 f"`{module}` cannot be imported: {error.msg}", f"correct {where}"
             )
-        except (OSError, ValueError, RecursionError):
+        except OSError, ValueError, RecursionError:
             return None
         static = not any(marker in text for marker in _DYNAMIC_MARKERS)
         found = _missing_name(tree, module, name.partition(".")[0], methods) if static else None
@@ -71,7 +71,7 @@ class PythonReferenceChecker:
         try:
             text = file.read_text("utf-8")
             tree = syntax_tree(text)
-        except (OSError, ValueError, SyntaxError, RecursionError):
+        except OSError, ValueError, SyntaxError, RecursionError:
             return None
         if "sys.path" in text or "importorskip" in text:
             return None

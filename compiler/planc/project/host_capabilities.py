@@ -57,7 +57,7 @@ def missing_on_engine(allow_remote: bool = False) -> dict[str, str]:
     try:
         process = subprocess.run(command, capture_output=True, check=False)
         return dict(json.loads(process.stdout)["docker"].get("limits", {}))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return {}
 
 

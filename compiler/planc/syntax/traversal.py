@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from typing import Any, TypeVar
+from typing import Any
 
 from planc.syntax.nodes import Attribute, Name, Node
-
-N = TypeVar("N", bound=Node)
 
 
 def fields(node: Node) -> dict[str, Any]:
@@ -34,12 +32,12 @@ def written_name(name: Node) -> str:
     return name.id if isinstance(name, Name) else ""
 
 
-def with_fields(node: N, **changes: Any) -> N:
+def with_fields[N: Node](node: N, **changes: Any) -> N:
     """Return a copy of a node with some fields replaced. The copy keeps the span by default."""
     return type(node)(**{"span": node.span, **fields(node), **changes})
 
 
-def substitute(node: N, replacement: Callable[[Node], Node | None]) -> N:
+def substitute[N: Node](node: N, replacement: Callable[[Node], Node | None]) -> N:
     """Return a copy of a node in which some of its descendants are replaced.
 
     `replacement` returns the new node, or None to keep a node and visit its children.

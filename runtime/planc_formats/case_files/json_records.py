@@ -46,7 +46,7 @@ def json_records(text: str) -> Iterator[Record]:
         message = f"invalid JSON in column {error.colno}: {error.msg}"
         help = f"{_SHAPE}, without comments or trailing commas"
         raise BadCaseFile(error.lineno, message, help) from None
-    except (RecursionError, ValueError):
+    except RecursionError, ValueError:
         message = "a value is nested too deeply, or a number is too long"
         raise BadCaseFile(line, message, "write it as a string") from None
 

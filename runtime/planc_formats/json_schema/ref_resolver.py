@@ -97,7 +97,7 @@ def document_root(
     root = resource(document)
     try:
         registry = registry.with_resource(uri, root).crawl()
-    except (AttributeError, TypeError, ValueError):
+    except AttributeError, TypeError, ValueError:
         # The reader names the malformed keyword if the schema uses it. Pointers still work.
         root = Specification.OPAQUE.create_resource(document)
         registry = registry.with_resource(uri, root).crawl()

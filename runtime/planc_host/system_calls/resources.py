@@ -66,7 +66,7 @@ def resident_mebibytes() -> float:
         try:
             with open("/proc/self/statm", "rb", buffering=0) as file:
                 return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE") / (1 << 20)
-        except (OSError, ValueError, IndexError):
+        except OSError, ValueError, IndexError:
             return 0.0
     elif sys.platform == "darwin":
         import resource

@@ -84,7 +84,7 @@ valkey = planc.service(
 )
 
 # > service sentinel {
-sentinel = planc.service(
+sentinel_2b7847 = planc.service(
     "sentinel",
     folder="@planc",
     command=planc.text(
@@ -313,7 +313,7 @@ valkey_nodes = planc.cluster(
 sentinel_nodes = planc.cluster(
     "sentinel_nodes",
     planc.nodes(3, valkey),
-    planc.nodes(3, sentinel, name="s"),
+    planc.nodes(3, sentinel_2b7847, name="s"),
     after_ready=lambda node: planc.sequence(
         # > wait until s1.status.sentinels == 3 and s2.status.sentinels == 3 and ...
         planc.do_wait_until(

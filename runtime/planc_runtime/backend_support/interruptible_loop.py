@@ -15,12 +15,9 @@ import socket
 import threading
 from collections.abc import Awaitable, Callable, Iterator
 from types import FrameType
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
-def run(main: Callable[[], Awaitable[T]]) -> T:
+def run[T](main: Callable[[], Awaitable[T]]) -> T:
     """Run `main` like `asyncio.run`, but without losing interrupts or hanging after them."""
 
     async def woken() -> T:
@@ -36,7 +33,7 @@ def run(main: Callable[[], Awaitable[T]]) -> T:
 
 
 @contextlib.contextmanager
-def _cancelled_by_interrupts(main: asyncio.Task[T]) -> Iterator[None]:
+def _cancelled_by_interrupts[T](main: asyncio.Task[T]) -> Iterator[None]:
     """Cancel `main` on the first SIGINT and all tasks on the next, and raise KeyboardInterrupt.
 
     `Runner.run` raises the second interrupt anywhere. Inside asyncio, that can drop the callback

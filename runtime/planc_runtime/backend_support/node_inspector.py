@@ -68,7 +68,7 @@ class NodeInspector:
             with connection.makefile("rb") as stream:
                 try:
                     result = pickle.load(stream)
-                except (EOFError, pickle.UnpicklingError):
+                except EOFError, pickle.UnpicklingError:
                     raise ConnectionResetError("the backend did not answer") from None
         if isinstance(result, OSError):
             raise result

@@ -119,5 +119,5 @@ class Dialogue:
 def _holds(condition: Condition, names: Scope) -> bool:
     try:
         return bool(condition(names))
-    except (LookupError, TypeError, ValueError, ArithmeticError):
+    except LookupError, TypeError, ValueError, ArithmeticError:
         return False  # Messages of other kinds lack the fields that it reads.

@@ -82,7 +82,7 @@ class Poller:
                 continue
             try:
                 data = transport.socket.recv(transport.read_size)
-            except (BlockingIOError, InterruptedError):
+            except BlockingIOError, InterruptedError:
                 continue
             except OSError as error:
                 transport.read_error, data = error, b""

@@ -154,5 +154,5 @@ def _text(value: Any) -> str:
 def _json(value: Any) -> str:
     try:
         return json_text(value, ensure_ascii=False, default=str)
-    except (TypeError, ValueError, RecursionError):
+    except TypeError, ValueError, RecursionError:
         return f"({type(value).__name__})"

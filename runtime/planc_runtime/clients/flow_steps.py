@@ -226,7 +226,7 @@ class FlowRun:
         yield seconds
         return self.position + 1
 
-    def _pause_between_rounds(self, head: BoundStep) -> Generator[Action, Any, None]:
+    def _pause_between_rounds(self, head: BoundStep) -> Generator[Action, Any]:
         if isinstance(head, UntilStep):
             yield _ROUND_PAUSE
         elif isinstance(head, DuringStep) and self.position in self._loop_times:

@@ -108,7 +108,7 @@ class TokenAuthTransport:
                 return reply
         except Rejected:
             pass
-        except (NotSent, NoResponse):
+        except NotSent, NoResponse:
             await self._discard()
             raise
         # Services refuse an unknown session in many ways, so only a new login shows the cause.

@@ -62,7 +62,7 @@ def fields_of(response: HttpResponse, used_names: frozenset[str] | None = None) 
     if "json" in wanted:
         try:
             fields["json"] = _parsed(content, response.headers)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             fields["json"] = None
     return fields
 
@@ -106,7 +106,7 @@ def lossy_fields(
     if lacks_json and content.strip() and (is_data or _claims_json(response.headers, content)):
         try:
             _parsed(content, response.headers)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             lossy["json"] = Undecodable("it is not JSON")
     return lossy
 
@@ -213,7 +213,7 @@ def _is_charset(label: str) -> bool:
     try:
         # Python also has codecs that are not charsets, such as hex and idna.
         return bool(label and _decoded(b"\xff", label, "replace"))
-    except (LookupError, ValueError):
+    except LookupError, ValueError:
         return False
 
 
@@ -231,7 +231,7 @@ def _parsed(content: bytes, headers: Mapping[str, str]) -> Any:
         value, end = scan_json(text, 0)
         if end == len(text):
             return value
-    except (StopIteration, ValueError):
+    except StopIteration, ValueError:
         pass
     try:
         return parse_json(content)

@@ -100,7 +100,7 @@ def _hints_in(text: str) -> list[int]:
 def _parsed(text: str) -> object:
     try:
         return json.loads(text) if text.lstrip().startswith(("{", "[")) else None
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
 
 

@@ -72,6 +72,6 @@ def _claims(token: Any) -> Mapping[str, Any]:
         return {}
     try:
         claims = json.loads(urlsafe_b64decode(token.split(".")[1] + "=="))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return {}
     return claims if isinstance(claims, Mapping) else {}

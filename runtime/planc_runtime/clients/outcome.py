@@ -185,7 +185,7 @@ def _absent(operation: OperationSpec, outcome: Outcome, fields: dict[str, Any]) 
             outcome is Outcome.OK or _has_evidence(condition, fields, fields)
         ):
             return None
-    except (LookupError, TypeError, ValueError):
+    except LookupError, TypeError, ValueError:
         return None
     return declared_absence(operation, outcome, fields)
 
@@ -207,7 +207,7 @@ def _receipt(operation: OperationSpec, scope: Mapping[str, Any]) -> Any:
     """Return what `returns` finds in a 202 response, such as a job's id; it may find nothing."""
     try:
         return operation.returns(scope) if operation.returns else None
-    except (LookupError, TypeError, ValueError):
+    except LookupError, TypeError, ValueError:
         return None
 
 
@@ -226,5 +226,5 @@ def _has_evidence(
     seen = (name for name in _NEUTRAL_FIELDS if name in fields and scope[name] is fields[name])
     try:
         return not condition({**scope, **{name: _NEUTRAL_FIELDS[name] for name in seen}})
-    except (KeyError, IndexError, TypeError, ValueError, LookupError):
+    except KeyError, IndexError, TypeError, ValueError, LookupError:
         return True

@@ -52,7 +52,7 @@ def decode(line: bytes) -> Message | None:
     """Return the object on a line, or None for other output, such as that of a library."""
     try:
         message = parse_json(line)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     return message if isinstance(message, dict) else None
 

@@ -215,7 +215,7 @@ class RedisTransport:
                 connection = await self._pool.to(node, node.port or REDIS.port)
                 await self._log_in(node, connection)
                 response: RedisReply = await connection.ask(_CLUSTER_SLOTS)
-        except (TimeoutError, NotSent, NoResponse):
+        except TimeoutError, NotSent, NoResponse:
             await self.drop(node)
             return False
         if (response.error or "").startswith(_NOT_SERVING):
@@ -306,7 +306,7 @@ def _means_absent(operation: OperationSpec, error: str) -> bool:
     try:
         # A condition such as `reply != 1` holds for every error, and so says nothing about the key.
         return condition({"reply": error}) and not condition({"reply": "ERR"})
-    except (LookupError, TypeError, ValueError):
+    except LookupError, TypeError, ValueError:
         return False
 
 

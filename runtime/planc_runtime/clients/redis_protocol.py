@@ -66,7 +66,7 @@ class ReplyParser:
                 if type(value) is not hiredis.PushNotification:
                     yield value
         # The last two mean a map with a list as a key, and an absurd length.
-        except (hiredis.ProtocolError, TypeError, MemoryError):
+        except hiredis.ProtocolError, TypeError, MemoryError:
             raise ValueError(f"no reply of Redis: {data[:40]!r}") from None
 
 

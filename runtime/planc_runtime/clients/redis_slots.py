@@ -116,7 +116,7 @@ class SlotMap:
             for first, last, (host, port, *_), *_ in ranges:
                 size = len(range(SLOTS)[first : last + 1])
                 owners[first : last + 1] = [self._node_at(host, port, asked)] * size
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             return False
         self.owners = owners
         return True

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Mapping
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.http_cookies import site_name
@@ -15,10 +15,8 @@ from planc_runtime.clients.spec import ClientSpec, Endpoint, HttpRequest, Operat
 from planc_runtime.clients.tcp_connection import open_connection
 from planc_runtime.interfaces.exact_json import parse_json
 
-T = TypeVar("T")
 
-
-class Inbox(Generic[T]):
+class Inbox[T]:
     """A queue with one reader, which ends with an error after its last item."""
 
     def __init__(self) -> None:
@@ -44,7 +42,7 @@ class Inbox(Generic[T]):
         return self.items.popleft()
 
 
-class StreamConnection(asyncio.Protocol, Generic[T]):
+class StreamConnection[T](asyncio.Protocol):
     """A connection whose subclass decodes the received bytes into `inbox`."""
 
     def __init__(self) -> None:
@@ -104,5 +102,5 @@ def message_fields(text: str) -> dict[str, Any]:
     """Return `text` and `json` of a message. `json` is None if the message is not JSON."""
     try:
         return {"text": text, "json": parse_json(text)}
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return {"text": text, "json": None}

@@ -51,7 +51,7 @@ def is_wanted(operation: OperationSpec, fields: Scope, names: Scope) -> bool:
         return False
     try:
         return operation.only_when is None or bool(operation.only_when(names))
-    except (LookupError, TypeError, ValueError):
+    except LookupError, TypeError, ValueError:
         return False
 
 

@@ -166,7 +166,7 @@ class Subscriber:
             async with asyncio.timeout(self._lifetime) as self._limit:
                 while True:
                     self._handle(await stream.receive(), node)
-        except (TimeoutError, NotSent, NoResponse):
+        except TimeoutError, NotSent, NoResponse:
             pass
         finally:
             self._limit = self._node = None

@@ -102,6 +102,6 @@ async def _read_line(reader: asyncio.StreamReader) -> str:
 def _is_complete(reply: str, request: Line, scope: Scope) -> bool:
     try:
         return request.until is None or bool(request.until({"reply": reply, **scope}))
-    except (LookupError, TypeError, ValueError):
+    except LookupError, TypeError, ValueError:
         # The condition reads a part that has not arrived yet.
         return False

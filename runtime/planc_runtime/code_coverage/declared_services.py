@@ -27,7 +27,7 @@ def read_sources(tree: SourceTree) -> dict[str, list[str]]:
     """Return `sources` of planc.yaml. `planc check` reports what is invalid and ignored here."""
     try:
         entries = yaml.safe_load(decode_text(tree.data("planc.yaml")))["sources"].items()
-    except (yaml.YAMLError, TypeError, KeyError, AttributeError, ValueError):
+    except yaml.YAMLError, TypeError, KeyError, AttributeError, ValueError:
         return {}
     return {
         str(service): [posixpath.normpath(str(each).replace("\\", "/")) for each in places]

@@ -86,7 +86,7 @@ class Journal:
     def find(folder: Path) -> Journal | None:
         try:
             stored = json.loads((folder / _JOURNAL).read_text(encoding="utf-8"))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return None
         for name in ("programs", "interrupted"):
             stored[name] = list(map(_program, stored[name]))

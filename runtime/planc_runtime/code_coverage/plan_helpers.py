@@ -89,7 +89,7 @@ def _imported(source: bytes, path: str) -> Iterator[str]:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")
             nodes = ast.walk(syntax_tree(source))
-    except (SyntaxError, ValueError, RecursionError):
+    except SyntaxError, ValueError, RecursionError:
         return
     for node in nodes:
         if isinstance(node, ast.Import):

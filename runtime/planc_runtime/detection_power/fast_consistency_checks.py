@@ -24,7 +24,7 @@ def not_linearizable(history: History, options: Mapping[str, Any], budget: Budge
         try:
             if isinstance(quick, Violation) or (quick is None and search(model, calls, budget)):
                 return True
-        except (OutOfBudget, ModelFailed):
+        except OutOfBudget, ModelFailed:
             continue
     return False
 
@@ -40,5 +40,5 @@ def not_sequential(history: History, options: Mapping[str, Any], budget: Budget)
     steps.sort(key=lambda step: step.call.start)
     try:
         return not orderable(steps, budget)
-    except (OutOfBudget, ModelFailed):
+    except OutOfBudget, ModelFailed:
         return False

@@ -6,7 +6,6 @@ from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from itertools import islice
 from random import Random
-from typing import TypeVar
 
 from planc_runtime.history import Operation
 
@@ -19,8 +18,6 @@ _PAYLOADS = {"cas": 2} | dict.fromkeys(
     ("write", "add", "remove", "contains", "append", "enqueue", "push"), 1
 )
 """The number of value arguments of each operation that requires some."""
-
-T = TypeVar("T")
 
 
 def name_of(operation: Operation) -> str:
@@ -55,11 +52,11 @@ def group_by(
     return found
 
 
-def shuffled(things: Sequence[T], rng: Random) -> list[T]:
+def shuffled[T](things: Sequence[T], rng: Random) -> list[T]:
     return rng.sample(things, len(things))
 
 
-def round_robin(sources: Iterable[Iterator[T]], at_once: int = _ACTIVE_OBJECTS) -> Iterator[T]:
+def round_robin[T](sources: Iterable[Iterator[T]], at_once: int = _ACTIVE_OBJECTS) -> Iterator[T]:
     """Interleave sources in round-robin order, with only a few open at a time."""
     waiting = iter(sources)
     opened = list(islice(waiting, at_once))

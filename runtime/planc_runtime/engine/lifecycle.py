@@ -238,7 +238,7 @@ class Lifecycle:
         declaration = self.config.declaration
         try:
             await declaration.body(self.interpreter, **bound(declaration, parameters))
-        except (PlancError, AssertionError):
+        except PlancError, AssertionError:
             await self.interpreter.settle()
             raise
 

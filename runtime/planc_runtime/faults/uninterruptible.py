@@ -6,11 +6,9 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from contextvars import ContextVar
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from planc_runtime.errors import CannotRun
-
-T = TypeVar("T")
 
 GRACE = 90.0
 """Seconds that such work may outlast a scenario's timeout. It exceeds the limit of a hook."""
@@ -29,7 +27,7 @@ PROTECTION: ContextVar[Protection | None] = ContextVar("protection", default=Non
 """The limit in the tasks of the current scenario."""
 
 
-async def uninterruptible(work: Coroutine[Any, Any, T]) -> T:
+async def uninterruptible[T](work: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine to completion, and defer any cancellation until it has finished.
 
     Raises CannotRun if it outlasts the scenario's protection.

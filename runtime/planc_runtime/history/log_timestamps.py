@@ -36,7 +36,7 @@ def read_arrivals(path: Path) -> dict[str, LogSizes]:
         try:
             row = json.loads(line)
             name, size, time = str(row["log"]), int(row["size"]), float(row["t"])
-        except (ValueError, TypeError, KeyError):
+        except ValueError, TypeError, KeyError:
             continue
         log_sizes = sizes_by_log.setdefault(name, LogSizes())
         # The log was truncated (`copytruncate`), so the earlier sizes describe other lines.

@@ -88,7 +88,7 @@ def spilled(value: Any) -> Any:
     buffer = io.BytesIO()
     try:
         _DataPickler(buffer, pickle.HIGHEST_PROTOCOL).dump(value)
-    except (pickle.PicklingError, RecursionError, TypeError, AttributeError):
+    except pickle.PicklingError, RecursionError, TypeError, AttributeError:
         return value
     return value if buffer.tell() < SPILL_SIZE else _stored(buffer.getvalue())
 

@@ -168,7 +168,7 @@ def _ordered(compare: Comparison, left: Any, right: Any) -> bool:
     if left is None or right is None:
         raise TypeError("none has no size")
     if isinstance(left, Each) and isinstance(right, Each) and len(left) == len(right):
-        return _unanimous(map(partial(_ordered, compare), left, right))
+        return _unanimous(map(partial(_ordered, compare), left, right, strict=False))
     if isinstance(left, bool) != isinstance(right, bool):
         raise _mismatch(left, right)
     try:

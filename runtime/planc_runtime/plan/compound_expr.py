@@ -196,7 +196,7 @@ class OrNone(Expr):
     def value(self, scope: Scope) -> Any:
         try:
             return value_of(self.inner, scope)
-        except (NoColumn, WrongItems, Incomparable, BodyUndecodable, Undecided):
+        except NoColumn, WrongItems, Incomparable, BodyUndecodable, Undecided:
             raise
         except Missing as missing:
             scope.replaced.append(missing)

@@ -58,7 +58,7 @@ def key_of(value: Any) -> Hashable | None:
     """Return a key that all equal values share, or None unless the value is plain data."""
     try:
         return (_key(value),)
-    except (_NoKey, RecursionError):
+    except _NoKey, RecursionError:
         return None
 
 
@@ -80,7 +80,9 @@ def common_start(one: Sequence[Any], other: Sequence[Any]) -> int:
         return len(one)
     # A view of the history makes its items again from the operations.
     one, other = (getattr(each, "operations", each) for each in (one, other))
-    return next(compress(count(), map(operator.is_not, one, other)), min(len(one), len(other)))
+    return next(
+        compress(count(), map(operator.is_not, one, other, strict=False)), min(len(one), len(other))
+    )
 
 
 def _at(item: Any, path: Path) -> Any:

@@ -88,7 +88,7 @@ def _line_breaks(pattern: str) -> float:
     """Bound the line breaks in a match. Infinity means that the search needs the whole log."""
     try:
         parsed = syntax.parse(pattern)
-    except (re.error, OverflowError, RecursionError):
+    except re.error, OverflowError, RecursionError:
         return inf  # The search reports it.
     return _breaks_in(parsed, parsed.state.flags)
 

@@ -25,7 +25,7 @@ def require_current_text(module: Path) -> None:
     """Do the same check without an import, which may fail before it reaches `planc.plan`."""
     try:
         tree = syntax_tree(module.read_bytes())
-    except (OSError, SyntaxError, ValueError):
+    except OSError, SyntaxError, ValueError:
         return
     for node in ast.walk(tree):
         match node:

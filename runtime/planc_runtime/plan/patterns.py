@@ -93,7 +93,7 @@ class Pattern:
         began = thread_time()
         try:
             return search(seconds + _SECONDS_PER_CHARACTER * len(text))
-        except (TimeoutError, MemoryError):
+        except TimeoutError, MemoryError:
             error = PatternStopped(self.written, len(text), thread_time() - began)
             budget.stopped = budget.stopped or error
             raise error from None

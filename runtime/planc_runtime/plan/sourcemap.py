@@ -194,7 +194,7 @@ def module_map(file: str) -> ModuleMap:
     try:
         tree = syntax_tree(source)
         tokens = list(tokenize.generate_tokens(io.StringIO(source).readline))
-    except (SyntaxError, ValueError, tokenize.TokenError):
+    except SyntaxError, ValueError, tokenize.TokenError:
         return ModuleMap()
     nodes = list(ast.walk(tree))
     names = {

@@ -29,7 +29,7 @@ NOT_STANDARD = frozenset(
 def has_format(text: str, name: str) -> bool:
     try:
         return _READERS[name](text) is not None
-    except (ValueError, re.error, OverflowError):
+    except ValueError, re.error, OverflowError:
         return False
 
 

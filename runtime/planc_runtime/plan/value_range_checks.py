@@ -4,15 +4,13 @@ from __future__ import annotations
 
 import math
 import operator
-from typing import Any, TypeVar
+from typing import Any
 
 from planc_runtime.errors import CannotRun
 from planc_vocabulary.limits import CONSTANT_SIZE, DIGITS, VALUE_DEPTH, Limit
 
-Number = TypeVar("Number", int, float)
 
-
-def check_limit(limit: Limit, value: Number) -> Number:
+def check_limit[Number: (int, float)](limit: Limit, value: Number) -> Number:
     """Return the value. Raises CannotRun if it breaks the limit."""
     if message := limit.violation(value):
         raise CannotRun(message, help=limit.fix)
@@ -33,7 +31,7 @@ class GrowthCheck:
         """Raise CannotRun if the value is too large."""
         items = value if isinstance(value, list) and not is_lazy(value) else []
         earlier = self._items
-        if 0 < len(earlier) <= len(items) and all(map(operator.is_, earlier, items)):
+        if 0 < len(earlier) <= len(items) and all(map(operator.is_, earlier, items, strict=False)):
             size = self._size - 1 + size_of(items[len(earlier) :])
         else:
             size = size_of(value)

@@ -233,11 +233,7 @@ def _naming_patches(
     """Refuse the project's patches that break any scenario, and name those that may break this."""
     from planc_runtime.backends.catalog import traits_of
     from planc_runtime.errors import CannotRun, PlancError
-    from planc_runtime.pytest_plugin.project_patches import (
-        require_effects,
-        standard_loop_policy,
-        suspicion,
-    )
+    from planc_runtime.pytest_plugin.project_patches import require_effects, suspicion
     from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
     from planc_runtime.results.verdict_rule import Ending, set_verdict
     from planc_vocabulary.backend_choice import is_allowed
@@ -250,8 +246,7 @@ def _naming_patches(
         return
     folder = Path(item.stash[_FOLDER])
     try:
-        with standard_loop_policy():
-            yield
+        yield
     except (Exception, BaseExceptionGroup, pytest.fail.Exception) as error:
         if isinstance(error, PlancError) or not (note := suspicion()):
             raise

@@ -159,7 +159,7 @@ def run_capturing(item: pytest.Function, options: Options, output: IO[str]) -> E
         with suppress(Exception):
             write_initial_summary(item, declaration, options)
         run_item(item, declaration, replace(options, on_cpu_wait=waits.append))
-    except (KeyboardInterrupt, pytest.exit.Exception):
+    except KeyboardInterrupt, pytest.exit.Exception:
         ending = Ending(is_interrupted=True)
     except pytest.fail.Exception as error:
         ending = Ending(error=str(error))

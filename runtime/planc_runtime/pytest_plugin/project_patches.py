@@ -15,8 +15,8 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import closing, contextmanager
+from collections.abc import Callable, Sequence
+from contextlib import closing
 from pkgutil import resolve_name
 from typing import Any, NamedTuple
 
@@ -120,20 +120,6 @@ def require_effects(*, simulated: bool) -> None:
             )
 
 
-@contextmanager
-def standard_loop_policy() -> Iterator[None]:
-    """Suspend a policy such as uvloop's, under which asyncio's own loop cannot start programs."""
-    if sys.version_info >= (3, 14):
-        yield
-    else:
-        policy = asyncio.get_event_loop_policy()
-        asyncio.set_event_loop_policy(None)
-        try:
-            yield
-        finally:
-            asyncio.set_event_loop_policy(policy)
-
-
 def suspicion() -> str:
     """Name the patches that may explain why a scenario on a real backend did not pass."""
     patches = _replaced(_SUSPECTS)
@@ -156,7 +142,7 @@ def _date_is_real() -> bool:
 def _holds(probe: Callable[[], bool]) -> bool:
     try:
         return probe()
-    except (Exception, pytest.fail.Exception):
+    except Exception, pytest.fail.Exception:
         return False
 
 

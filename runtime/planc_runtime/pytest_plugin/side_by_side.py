@@ -126,11 +126,8 @@ def _begins_on_sim(item: pytest.Item) -> bool:
 
 def _is_traced() -> bool:
     """Return whether a debugger or a measurement of coverage is attached to this process."""
-    if sys.version_info >= (3, 12):
-        tools = (sys.monitoring.DEBUGGER_ID, sys.monitoring.COVERAGE_ID)
-        if any(map(sys.monitoring.get_tool, tools)):
-            return True
-    return sys.gettrace() is not None
+    tools = (sys.monitoring.DEBUGGER_ID, sys.monitoring.COVERAGE_ID)
+    return any(map(sys.monitoring.get_tool, tools)) or sys.gettrace() is not None
 
 
 def _seconds_of_load(item: pytest.Item) -> float:

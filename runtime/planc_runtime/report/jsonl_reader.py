@@ -22,5 +22,5 @@ def read_records(path: Path, time: str) -> Iterator[dict[str, Any]]:
                 record = parse_json(line)
                 if isinstance(record, dict) and math.isfinite(float(record[time])):
                     yield record
-            except (KeyError, TypeError, ValueError):
+            except KeyError, TypeError, ValueError:
                 continue

@@ -192,7 +192,7 @@ def _move(folder: str, source: Path, target: Path) -> None:
 def _changes_since_last_run(reports: Path, now: SourceSnapshot) -> list[str] | None:
     try:
         before = SourceSnapshot.decode((reports / SOURCES).read_text("utf-8"))
-    except (OSError, ValueError, KeyError, TypeError):
+    except OSError, ValueError, KeyError, TypeError:
         return None
     return changed_files(before, now)
 

@@ -74,5 +74,5 @@ def power_of(data: Mapping[str, Any]) -> Power | None:
         return Power(
             tuple(DetectionCount(str(kind), int(a), int(b)) for kind, (a, b) in kinds.items())
         )
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return None

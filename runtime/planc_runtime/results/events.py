@@ -84,7 +84,7 @@ def read_events(folder: Path) -> Iterator[Event]:
     try:
         with (folder / FILE_NAME).open(encoding="utf-8") as lines:
             yield from map(_parse, lines)
-    except (OSError, ValueError, KeyError, TypeError):
+    except OSError, ValueError, KeyError, TypeError:
         return
 
 
@@ -99,7 +99,7 @@ def last_event(folder: Path) -> Event | None:
     for line in reversed(lines):
         try:
             return _parse(line)
-        except (ValueError, KeyError, TypeError):
+        except ValueError, KeyError, TypeError:
             continue
     return None
 

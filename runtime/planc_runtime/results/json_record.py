@@ -7,7 +7,7 @@ from __future__ import annotations
 import json
 from enum import StrEnum
 from pathlib import Path
-from typing import Any, ClassVar, TypeVar
+from typing import Any, ClassVar
 
 from pydantic import BaseModel, ConfigDict, field_validator
 
@@ -37,10 +37,7 @@ class Record(BaseModel):
         return _printable(value)
 
 
-R = TypeVar("R", bound=Record)
-
-
-def read_record(path: Path, kind: type[R], version: int) -> R:
+def read_record[R: Record](path: Path, kind: type[R], version: int) -> R:
     """Read a record of any format version up to `version`, and convert it into today's shape.
 
     Raises OSError, UnsupportedVersion for a later version, and ValueError for a malformed file.
@@ -51,11 +48,11 @@ def read_record(path: Path, kind: type[R], version: int) -> R:
     return kind.model_validate(document)
 
 
-def find_record(path: Path, kind: type[R], version: int) -> R | None:
+def find_record[R: Record](path: Path, kind: type[R], version: int) -> R | None:
     """Read a record, or return None if the file is missing, malformed or of a later version."""
     try:
         return read_record(path, kind, version)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
 
 

@@ -20,7 +20,7 @@ def read_line_coverage(files: Iterable[Path]) -> dict[str, dict[int, bool]]:
     for path in files:
         try:
             root = ET.parse(path).getroot()
-        except (OSError, ET.ParseError):
+        except OSError, ET.ParseError:
             continue
         sources = [each.text for each in root.iterfind("sources/source") if each.text] or [""]
         for file in root.iter("class"):
@@ -39,5 +39,5 @@ def read_source_versions(plan_folder: Path) -> dict[str, str]:
     try:
         text = (plan_folder / "coverage" / SOURCE_VERSIONS).read_text(encoding="utf-8")
         return dict(json.loads(text))
-    except (OSError, ValueError, TypeError):
+    except OSError, ValueError, TypeError:
         return {}

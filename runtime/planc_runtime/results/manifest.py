@@ -269,7 +269,7 @@ def read_sources(reports: Path, job: Job) -> str | None:
     """Return the sources that a job recorded, or None if the file is missing or another job's."""
     try:
         text = (reports / SOURCES).read_text("utf-8")
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return text if _digest(text) == job.sources else None
 

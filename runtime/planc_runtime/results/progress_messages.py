@@ -332,5 +332,5 @@ def decode(line: str) -> ProgressLine | None:
             if (value := values.get(field.name)) is not None
         }
         return message_type(**known)
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return None

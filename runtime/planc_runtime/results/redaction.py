@@ -115,7 +115,7 @@ class Redactor:
                 with contextlib.suppress(gzip.BadGzipFile):
                     return self._compressed_file(path)
             return self._plain_file(path)
-        except (OSError, zlib.error):
+        except OSError, zlib.error:
             with contextlib.suppress(OSError):
                 path.unlink()
             return True

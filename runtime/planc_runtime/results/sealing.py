@@ -73,7 +73,7 @@ class _Repair:
                 self._entry(path)
             except FileNotFoundError:
                 continue
-            except (OSError, RecursionError):
+            except OSError, RecursionError:
                 # It belongs to another user, or is nested too deeply. Uploads omit hidden entries.
                 if not name.startswith("."):
                     self._rename(path, f".{path.name}")

@@ -28,8 +28,9 @@ def main(directory: Path) -> None:
     save_image(
         directory / "python.tar",
         "planc.invalid/python:1",
-        [sys.executable, "tar", "tini"],
-        paths=[sysconfig.get_path("stdlib")],
+        ["tar", "tini"],
+        paths=[sys.executable, sysconfig.get_path("stdlib")],
+        files={"/usr/local/sbin/python3": f'#!/bin/sh\nexec {sys.executable} "$@"\n'},
         config={"Cmd": ["python3"]},
     )
 

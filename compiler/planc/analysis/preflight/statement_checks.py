@@ -6,7 +6,6 @@ from __future__ import annotations
 
 from collections import ChainMap
 from collections.abc import Sequence
-from typing import TypeVar
 
 from planc import model as m
 from planc.analysis.preflight.evaluator import Evaluator
@@ -40,10 +39,8 @@ quickly. The runtime checks the limits of the others."""
 _MIN_REPEAT_INTERVAL = 0.001
 """The runtime pauses at least this long between two rounds of `repeat every`."""
 
-Row = TypeVar("Row")
 
-
-def sample(rows: Sequence[Row]) -> list[Row]:
+def sample[Row](rows: Sequence[Row]) -> list[Row]:
     """Return the first rows of a table, and those with the extreme numbers of each column."""
     if len(rows) <= _SAMPLE_SIZE:
         return list(rows)

@@ -95,7 +95,7 @@ def compute(op: str, left: Value, right: Value) -> Value:
             if isinstance(folded, int) and abs(folded) > constant_folding.LARGEST
             else folded
         )
-    except (ArithmeticError, TypeError):
+    except ArithmeticError, TypeError:
         return UNKNOWN
 
 
@@ -106,5 +106,5 @@ def call_builtin(function: Callable[..., Value], given: list[Value]) -> Value:
         return UNKNOWN
     try:
         return function(*given)
-    except (ArithmeticError, TypeError, ValueError):
+    except ArithmeticError, TypeError, ValueError:
         return UNKNOWN

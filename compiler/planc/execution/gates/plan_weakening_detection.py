@@ -74,7 +74,7 @@ def gone_rows(root: Path, ref: str | None) -> Mapping[str, str]:
             changes = compare(old, new).changes
             lost = (each for each in changes if each.kind == "covers" and each.is_unaccepted)
             return {each.old: f"{each.span.path} at {version.name}" for each in lost}
-    except (GitError, ConfigError):
+    except GitError, ConfigError:
         return {}
 
 

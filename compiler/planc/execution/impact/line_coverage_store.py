@@ -65,7 +65,7 @@ def load_measurements(reports: Path) -> dict[str, Measurement]:
             )
             for test, row in stored["scenarios"].items()
         }
-    except (OSError, ValueError, KeyError, TypeError, AttributeError):
+    except OSError, ValueError, KeyError, TypeError, AttributeError:
         return {}
 
 

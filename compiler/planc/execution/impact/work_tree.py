@@ -202,5 +202,5 @@ def _object_id(path: str) -> str:
         if object_ids == inner.entries("HEAD"):
             return inner.head()
         return blob_hash(ascii(sorted(object_ids.items())).encode())
-    except (OSError, GitError):
+    except OSError, GitError:
         return ""

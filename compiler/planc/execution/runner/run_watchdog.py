@@ -18,7 +18,7 @@ def seconds_waiting_for_cpu(pid: int | None) -> float:
     """Return how long a process was runnable without running, or 0 if the host does not say."""
     try:
         return int(Path(f"/proc/{pid}/schedstat").read_text().split()[1]) / 1e9
-    except (OSError, ValueError, IndexError):
+    except OSError, ValueError, IndexError:
         return 0.0
 
 

@@ -101,7 +101,7 @@ def _unseeded_calls(path: Path) -> tuple[tuple[int, str], ...]:
         if path.stat().st_size > MAX_MODULE_BYTES:
             return ()
         tree = syntax_tree(path.read_bytes())
-    except (OSError, SyntaxError, ValueError, RecursionError, MemoryError):
+    except OSError, SyntaxError, ValueError, RecursionError, MemoryError:
         return ()
     names = _imported(tree)
     calls = [

@@ -10,13 +10,10 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from math import ceil, inf
-from typing import Generic, TypeVar
 
 from planc import model as m
 from planc.model.timeline.times import ZERO, Guesses, Time, last_of, one_of
 from planc.model.timeline.values import Values
-
-V = TypeVar("V", bound=Values)
 
 LOOPS = (m.RepeatTimes, m.RepeatEvery, m.RepeatUntil, m.For)
 BRANCHES = (m.Pick, m.When)
@@ -38,7 +35,7 @@ class Ending(Enum):
 
 
 @dataclass(eq=False)
-class Timed(Generic[V]):
+class Timed[V: Values]:
     """One execution of a statement, with its times."""
 
     statement: m.Statement
@@ -84,7 +81,7 @@ class Timed(Generic[V]):
         return self.index > 0 and isinstance(self.parent and self.parent.statement, LOOPS)
 
 
-def timed_statements(
+def timed_statements[V: Values](
     body: Sequence[m.Statement],
     find: Callable[[str], object],
     values: V,
@@ -94,7 +91,7 @@ def timed_statements(
     return _Walk[V](find, guesses).body(body, values, None, ZERO)[0]
 
 
-def flattened(statements: Iterable[Timed[V]]) -> Iterator[Timed[V]]:
+def flattened[V: Values](statements: Iterable[Timed[V]]) -> Iterator[Timed[V]]:
     """Yield statements and those inside them in the plan's order, with each loop's first round."""
     for each in statements:
         if not each.is_later_round:
@@ -102,7 +99,7 @@ def flattened(statements: Iterable[Timed[V]]) -> Iterator[Timed[V]]:
             yield from flattened(each.children)
 
 
-class _Walk(Generic[V]):
+class _Walk[V: Values]:
     """Each method that adds statements to a parent returns the time that they take."""
 
     def __init__(self, find: Callable[[str], object], guesses: Guesses) -> None:

@@ -70,7 +70,7 @@ class DaskExecutor:
                 module = tasks.pop(task)
                 try:
                     result, archive = task.result()
-                except (self._cluster.deadly, CancelledError):
+                except self._cluster.deadly, CancelledError:
                     return False, module
                 unpack(archive, part := _part(folder, len(parts)))
                 log.write((part / LOG).read_bytes())

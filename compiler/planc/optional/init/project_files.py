@@ -148,7 +148,7 @@ def _remainder(root: Path, project: StackProject, whole: Stack) -> Stack:
     return stack
 
 
-def _without_tools(
+def _without_tools[Result](
     sessions: StackSessions, project: StackProject, start: Callable[[StackObserver], _Result]
 ) -> _Result:
     """Start a stack, and leave out the services that nothing needs if their exit prevents that."""

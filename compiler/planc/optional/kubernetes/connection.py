@@ -91,7 +91,7 @@ class PodConnection(Connection):
                 pod = await self._client.wait_for(PODS, name, has_ended)
             if pod is not None and pod["status"].get("phase") != "Succeeded":
                 raise_if_failed(pod)
-        except (ApiError, TimeoutError):
+        except ApiError, TimeoutError:
             pass
         except CannotRun as error:
             return error

@@ -56,7 +56,7 @@ class Chunk:
         items: list[Node] = []
         try:
             items = LalrParser(lexer, builder, "file").run(recovery.on_error)
-        except (TooDeep, _TooManyErrors):
+        except TooDeep, _TooManyErrors:
             self.broken.append(Broken(self.source.span(0, len(self.text))))
         if lexer.long or builder.long_texts:
             items = check_depth(items, builder)

@@ -110,7 +110,7 @@ class Project:
     def _stamp(self, path: str) -> object:
         try:
             info = os.stat(bundled_libraries.locate(self.root, path))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return None
         return info.st_mtime_ns, info.st_size, info.st_ino
 

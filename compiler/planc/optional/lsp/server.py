@@ -69,7 +69,7 @@ class Server(LanguageServer):
         return bool(found)
 
 
-def log_exceptions(handler: Handler) -> Handler:
+def log_exceptions[Handler: Callable[..., Any]](handler: Handler) -> Handler:
     """Wrap a handler so that an exception is logged and the response is null."""
 
     @functools.wraps(handler)

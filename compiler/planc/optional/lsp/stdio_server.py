@@ -37,7 +37,7 @@ def serve(version: str) -> int:
         asyncio.run(_serve(make(version), sys.stdin.buffer, output))
     except SystemExit as end:
         return int(end.code or 0)
-    except (BrokenPipeError, IncompleteReadError, KeyboardInterrupt):
+    except BrokenPipeError, IncompleteReadError, KeyboardInterrupt:
         log.warning("the editor disconnected")
     return EXIT_WITHOUT_SHUTDOWN
 
@@ -63,7 +63,7 @@ async def _reader(source: BinaryIO, output: BinaryIO, server: Server) -> Any:
         try:
             await loop.connect_read_pipe(lambda: StreamReaderProtocol(reader), source)
             return reader
-        except (NotImplementedError, OSError, ValueError):
+        except NotImplementedError, OSError, ValueError:
             log.debug("the input cannot be polled, so a thread reads it")
     return StdinAsyncReader(source, server.thread_pool)
 

@@ -105,7 +105,7 @@ def _bytecode(path: str, source: bytes, cache: Path) -> bytes | None:
     try:
         with warnings.catch_warnings(action="ignore"):
             code = compile(source, path, "exec", dont_inherit=True, optimize=0)
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         return None
     content = _UNCHECKED_BYTECODE + marshal.dumps(code)
     partial = cached.with_suffix(f".{os.getpid()}")

@@ -71,7 +71,7 @@ def _values(name: str, text: str) -> dict[str, list[str]] | None:
             for option, value in sections.get(section, {}).items()
             if option in applied
         }
-    except (ValueError, TypeError, AttributeError, RecursionError, configparser.Error):
+    except ValueError, TypeError, AttributeError, RecursionError, configparser.Error:
         return {"unreadable": [digest(text)]} if "coverage" in name + text else None
 
 

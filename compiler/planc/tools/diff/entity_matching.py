@@ -9,15 +9,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from itertools import count
-from typing import Generic, TypeVar
 
 from planc import model as m
 from planc.tools.diff.adjustment_comparison import identify_adjustments
 from planc.tools.diff.canonical_form import Canonicalizer, Form, ordered
 from planc.tools.diff.revision_snapshot import Revision
 from planc.tools.diff.statement_pairing import SAME, pair
-
-T = TypeVar("T")
 
 _MIN_SIMILARITY = 0.6
 """The similarity that two entities with different names need in order to match."""
@@ -52,7 +49,7 @@ def identify(old: Revision, new: Revision) -> Matches:
     return Matches(tuple(plans), tuple(scenario_pairs), tuple(declarations), files)
 
 
-class _Unmatched(Generic[T]):
+class _Unmatched[T]:
     """The entities of both revisions that have no match yet."""
 
     def __init__(self, old: dict[str, T], new: dict[str, T]) -> None:
@@ -98,7 +95,7 @@ class _Unmatched(Generic[T]):
         del self.new[new]
 
 
-def _index_by_unique_key(
+def _index_by_unique_key[T](
     entities: dict[str, T], key: Callable[[T, bool], object], new: bool
 ) -> dict[object, str]:
     found: dict[object, str] = {}

@@ -77,7 +77,7 @@ def _replaced(form: Form, name: Form, value: Form) -> Form:
     if type(form) is not tuple:
         return form
     parts = tuple(_replaced(each, name, value) for each in form)
-    if all(map(operator.is_, parts, form)):
+    if all(map(operator.is_, parts, form, strict=False)):
         return form
     return (parts[0], *ordered(parts[1:])) if parts[0] in SYMMETRIC else parts
 

@@ -70,7 +70,7 @@ def is_cheap(pattern: str) -> bool:
     """Return whether a pattern can be evaluated quickly on short strings."""
     try:
         return _count_parses(_parsed(pattern)) <= _MAX_PARSES
-    except (re.error, RecursionError, OverflowError):
+    except re.error, RecursionError, OverflowError:
         return False
 
 

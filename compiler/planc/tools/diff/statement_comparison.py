@@ -195,7 +195,7 @@ def compare_at(differ: Differ, old: m.At, new: m.At, scope: Scope) -> None:
         starts = differ.forms(old.when, new.when, scope)
         active_for = [fault_comparison.longest(canon, each.body, env) for canon, each, env in (
             (differ.old_canon, old, scope.old), (differ.new_canon, new, scope.new))]  # fmt: skip
-        before, after = map(_effective_duration, starts, active_for, differ.lengths)
+        before, after = map(_effective_duration, starts, active_for, differ.lengths, strict=False)
         # A fault that is moved towards the end of its block is cut short by that end.
         same_lengths = active_for[0] == active_for[1] and differ.lengths[0] == differ.lengths[1]
         verdict = (same_lengths and by_size(before, after, STRONGER)) or DIFFERENT

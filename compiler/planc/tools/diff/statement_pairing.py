@@ -67,8 +67,8 @@ def pair(
 
 def equal(old: Sequence[Form], new: Sequence[Form]) -> list[tuple[int, int]]:
     """Pair equal items: those of a common start and end in place, and the others in order."""
-    start = sum(takewhile(bool, map(eq, old, new)))
-    end = sum(takewhile(bool, map(eq, reversed(old[start:]), reversed(new[start:]))))
+    start = sum(takewhile(bool, map(eq, old, new, strict=False)))
+    end = sum(takewhile(bool, map(eq, reversed(old[start:]), reversed(new[start:]), strict=False)))
     indices: dict[Form, list[int]] = {}
     for j, form in enumerate(new[: len(new) - end]):
         indices.setdefault(form, []).append(j)

@@ -33,7 +33,7 @@ def allowed_access(config: bytes | None) -> list[str]:
     """Return `compose.allow` from the content of planc.yaml. Anything invalid allows nothing."""
     try:
         allowed = yaml.safe_load(decode_text(config or b""))["compose"]["allow"]
-    except (NotText, yaml.YAMLError, TypeError, KeyError):
+    except NotText, yaml.YAMLError, TypeError, KeyError:
         return []
     return [kind for kind in HOST_ACCESSES if isinstance(allowed, list) and kind in allowed]
 

@@ -175,7 +175,7 @@ def _to_bytes(value: Any) -> bytes:
 def _to_integer(field: Descriptor, valid: range, value: Any) -> int:
     try:
         number = int(value)
-    except (TypeError, ValueError, OverflowError):
+    except TypeError, ValueError, OverflowError:
         raise _mismatch(field, "an integer", value) from None
     if isinstance(value, bool) or (isinstance(value, float) and number != value):
         raise _mismatch(field, "an integer", value)
@@ -187,7 +187,7 @@ def _to_integer(field: Descriptor, valid: range, value: Any) -> int:
 def _to_float(field: Descriptor, value: Any) -> float:
     try:
         return float(value)
-    except (TypeError, ValueError, OverflowError):
+    except TypeError, ValueError, OverflowError:
         raise _mismatch(field, "a number", value) from None
 
 

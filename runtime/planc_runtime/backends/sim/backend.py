@@ -43,7 +43,7 @@ class SimBackend:
             return _execute(settings, main)
 
 
-def _execute(settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
+def _execute[T](settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
     """Create a world, run `main` in it, and dispose of it."""
     traced = os.environ.get(determinism_tracing.TRACE_VARIABLE)
     loop = (
@@ -67,7 +67,7 @@ def _execute(settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
         sys.meta_path.remove(loop.modules)
 
 
-def _run(loop: SimLoop, world: SimWorld, main: Callable[[World], Awaitable[T]]) -> T:
+def _run[T](loop: SimLoop, world: SimWorld, main: Callable[[World], Awaitable[T]]) -> T:
     """Run the loop until `main` finishes. If the loop itself fails, cancel `main` and continue."""
     task = loop.create_task(_in_world(world, main), name="scenario")
     error: BaseException | None = None
@@ -116,7 +116,7 @@ def _pause_nodes(loop: SimLoop) -> None:
             process.pause()
 
 
-async def _in_world(world: SimWorld, main: Callable[[World], Awaitable[T]]) -> T:
+async def _in_world[T](world: SimWorld, main: Callable[[World], Awaitable[T]]) -> T:
     try:
         return await main(world)
     finally:

@@ -33,7 +33,7 @@ def file_step(
                 return function(*args, **keywords)
             try:
                 found = describe(*args, **keywords)
-            except (OSError, TypeError, ValueError):
+            except OSError, TypeError, ValueError:
                 found = None  # The function itself raises the error that the program expects.
             attempt = found and steps.files.attempt(*found)
             return steps.make(attempt, functools.partial(function, *args, **keywords))

@@ -44,7 +44,7 @@ class ExecutorMixin(_Base):
         deliver: Callable[[Any], None]
         try:
             result, deliver = func(*args), future.set_result
-        except (KeyboardInterrupt, SystemExit):
+        except KeyboardInterrupt, SystemExit:
             raise
         except Exception as error:
             result, deliver = error, future.set_exception

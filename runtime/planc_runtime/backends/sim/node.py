@@ -121,7 +121,7 @@ class SimNode:
             incarnation.log_text(traceback.format_exc())
             incarnation.exit(1)
             raise CannotRun(f"node {self._placement.name!r}: {error}") from None
-        except (KeyboardInterrupt, NotSupported):
+        except KeyboardInterrupt, NotSupported:
             raise
         except BaseException:
             incarnation.log_text(traceback.format_exc())

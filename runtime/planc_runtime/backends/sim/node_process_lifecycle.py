@@ -94,7 +94,7 @@ class Incarnation(Process):
             if isinstance(leaving.code, str):
                 self.log_text(f"{leaving.code}\n")
             return exit_code(leaving)
-        except (KeyboardInterrupt, ProcessGone):
+        except KeyboardInterrupt, ProcessGone:
             raise
         except BaseException:
             self.log_text(traceback.format_exc())

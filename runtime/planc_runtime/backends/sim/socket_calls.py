@@ -9,7 +9,7 @@ from collections.abc import Callable
 from functools import partial
 from ipaddress import IPv6Address
 from select import POLLIN, POLLOUT
-from typing import Any, TypeVar
+from typing import Any
 
 from planc_host.system_calls.error_texts import error_number
 from planc_runtime.backends.sim import dns
@@ -22,8 +22,6 @@ from planc_runtime.backends.sim.raw_udp import RawDatagrams
 from planc_runtime.backends.sim.readiness import Watch
 from planc_runtime.backends.sim.socket_table import ALWAYS
 from planc_runtime.backends.sim.sockets import LINGER, Listener, os_error, reuse_of
-
-T = TypeVar("T")
 
 _BACKLOG = 128
 """The default of `socket.listen`."""
@@ -45,7 +43,7 @@ def timeout_of(sock: socket.socket, flags: int = 0) -> float | None:
     return timeout
 
 
-def _block(
+def _block[T](
     sock: socket.socket,
     endpoint: Any,
     event: int,

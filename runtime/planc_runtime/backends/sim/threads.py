@@ -319,7 +319,7 @@ def _run(thread: Any, sim_thread: SimThread) -> None:
         sys.settrace(trace)
     try:
         thread.run()
-    except (SystemExit, ProcessGone):
+    except SystemExit, ProcessGone:
         pass
     except BaseException:
         # `threading.excepthook` belongs to the test runner, so use the default hook.

@@ -73,7 +73,7 @@ def as_record(row: Any) -> Any:
     if isinstance(row, str) and row.startswith("{"):
         try:
             return parse_json(row)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             pass
     return row
 
@@ -115,6 +115,6 @@ def _standard_form(text: str) -> str:
         try:
             moment = datetime.fromisoformat(text)
             return moment.replace(tzinfo=moment.tzinfo or UTC).astimezone(UTC).isoformat()
-        except (ValueError, OverflowError):
+        except ValueError, OverflowError:
             pass
     return text

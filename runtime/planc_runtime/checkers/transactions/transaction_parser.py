@@ -57,7 +57,7 @@ def transactions(history: History, initial: Any = None) -> list[Transaction]:
     for operation in history:
         try:
             steps = _of_txn(operation) if operation.f == "txn" else _of_plain(operation)
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             continue
         if initial_value is not None:
             steps = [_normalize_initial(step, initial_value) for step in steps]

@@ -68,7 +68,7 @@ def analyze(
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")
             statements, possible = reporter.lines(), reporter.arcs()
-    except (CoverageException, OSError, ValueError, RecursionError):
+    except CoverageException, OSError, ValueError, RecursionError:
         return None
     exits, excluded = reporter.exit_counts(), reporter.excluded_lines()
     taken, exempt = reporter.translate_arcs(arcs), reporter.no_branch_lines()

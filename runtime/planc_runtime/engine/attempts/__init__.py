@@ -16,13 +16,11 @@ from __future__ import annotations
 
 from collections.abc import Generator
 from dataclasses import dataclass, replace
-from typing import Any, Self, TypeAlias, TypeVar
+from typing import Any, Self
 
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.results.summary import ScenarioSummary
-
-_Result = TypeVar("_Result")
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,4 +55,4 @@ class Outcome:
         return replace(self, summary=self.summary.model_copy(update=fields))
 
 
-Decision: TypeAlias = Generator[ScenarioConfig, Attempt, _Result]
+type Decision[Result] = Generator[ScenarioConfig, Attempt, Result]

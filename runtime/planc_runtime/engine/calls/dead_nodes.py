@@ -96,7 +96,7 @@ class DeadNodes:
         try:
             address = urlsplit(str(value_of(url, self.context.scope())))
             host, port = address.hostname, address.port
-        except (Missing, ValueError):
+        except Missing, ValueError:
             return []
         nodes = self.topology.nodes()
         return [

@@ -57,7 +57,7 @@ class EarlierData:
             return None if value == self.initial or self.is_earlier_value(value) else value
         try:
             return int(value) - int(self.initial or 0)
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             return value
 
 

@@ -32,7 +32,7 @@ def form_of(action: Http, parameters: tuple[str, ...], scope: Scope) -> HttpTemp
         for piece in path.pieces if isinstance(path, Text) else (path,):
             compiler.function(piece)
         body = _body(action, ExprCompiler.of_arguments(parameters))
-    except (NotCompilable, TypeError, ValueError):
+    except NotCompilable, TypeError, ValueError:
         return None
     return HttpTemplate(
         sample,
@@ -101,7 +101,7 @@ def redis_encoder(
         for each in action.words:
             part = compiler.function(each)
             pieces.append(part if isinstance(each, Expr) else bulk_string(each))
-    except (NotCompilable, ValueError):
+    except NotCompilable, ValueError:
         return None
     # Consecutive constant pieces are joined.
     begin = b""

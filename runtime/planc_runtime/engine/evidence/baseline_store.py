@@ -52,7 +52,7 @@ class BaselineStore:
         except UnsupportedVersion as newer:
             self._not_saved = f": {newer}"
             return NO_RUNS
-        except (OSError, ValueError, KeyError, TypeError):
+        except OSError, ValueError, KeyError, TypeError:
             return NO_RUNS
 
     def save(self, runs: BaselineRuns) -> str:

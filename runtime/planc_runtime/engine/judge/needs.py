@@ -8,18 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, field
-from typing import Any, ClassVar, Generic, TypeVar, cast
+from typing import Any, ClassVar, cast
 
 from planc_runtime.engine.record.entries import BaselineRuns, CallsRead, CatchUp, Sessions
 from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history import History
 from planc_runtime.history.verdict import Verdict
 
-T = TypeVar("T")
-
 
 @dataclass(frozen=True)
-class Need(Generic[T]):
+class Need[T]:
     """`T` is what the record gets besides the operations that the gathering sends."""
 
     kind: ClassVar[str]
@@ -122,7 +120,7 @@ class Lacking(Exception):
         self.need = need
 
 
-def require(record: RunRecord, need: Need[T]) -> T:
+def require[T](record: RunRecord, need: Need[T]) -> T:
     if need.key not in record.evidence:
         raise Lacking(need)
     return cast(T, record.evidence[need.key])

@@ -71,7 +71,9 @@ class LevelSampler:
             later = await self.read(value)
             if later.flaw or (later.subject, later.lives) != (sample.subject, sample.lives):
                 break
-            sample = replace(sample, values=tuple(map(min, sample.values, later.values)))
+            sample = replace(
+                sample, values=tuple(map(min, sample.values, later.values, strict=False))
+            )
         return sample
 
     async def read(self, value: Any) -> LevelSample:

@@ -48,7 +48,7 @@ class CpuWaits:
             cpu = time.thread_time()
             try:
                 waited = read()
-            except (PlancError, OSError):
+            except PlancError, OSError:
                 return  # The backend is gone, which the scenario reports by itself.
             now = clock()
             if waited > _NEGLIGIBLE * (now - began):

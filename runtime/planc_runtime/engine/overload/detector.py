@@ -142,5 +142,5 @@ def _run_queue_wait() -> float:
     try:
         with open(_SCHEDSTAT, "rb", buffering=0) as file:
             return int(file.read(128).split()[1]) / 1e9
-    except (OSError, ValueError, IndexError):
+    except OSError, ValueError, IndexError:
         return 0.0

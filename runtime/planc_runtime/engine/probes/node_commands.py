@@ -39,7 +39,7 @@ def probe_fields(result: dict[str, Any]) -> dict[str, Any]:
     """Return the result of a probe's command, whose output is also its `text` and its `json`."""
     try:
         parsed = parse_json(result["output"])
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         parsed = None
     return {**result, "text": result["output"], "json": parsed}
 

@@ -55,7 +55,7 @@ def read_entries(folder: Path) -> Iterator[Entry]:
             try:
                 row = _with_operations(parse_json(line))
                 yield _adapter(kinds[row["type"]]).validate_python(row)
-            except (KeyError, TypeError, ValueError):
+            except KeyError, TypeError, ValueError:
                 raise ValueError(f"line {number} of {RECORD} is no entry of a record") from None
 
 

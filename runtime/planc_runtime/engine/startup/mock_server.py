@@ -118,7 +118,9 @@ class MockServer:
         """A value of the plan never changes, so it gets copies of the requests that will."""
         if not self._unanswered:
             return Requests(self.requests)
-        return Requests(map(self._unanswered.get, map(id, self.requests), self.requests))
+        return Requests(
+            map(self._unanswered.get, map(id, self.requests), self.requests, strict=False)
+        )
 
     @property
     def name(self) -> str:

@@ -6,7 +6,7 @@ import os
 from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, closing, contextmanager, nullcontext
 from pathlib import Path
-from typing import NamedTuple, Protocol, TypeVar
+from typing import NamedTuple, Protocol
 
 from planc_host import optional_parts
 from planc_host.bundled_libraries import BUNDLED_FOLDER
@@ -22,8 +22,6 @@ from planc_vocabulary.scenario_facts import Feature
 
 _DELETE_OUTPUTS = "delete the outputs of your own build once, so that planc may write them"
 
-T = TypeVar("T")
-
 
 class _Store(Protocol):
     def has_expired(self) -> bool: ...
@@ -37,7 +35,7 @@ class Stores(NamedTuple):
     after: str
 
 
-def stores_of(steps: Iterable[T]) -> dict[T, Stores]:
+def stores_of[T](steps: Iterable[T]) -> dict[T, Stores]:
     """Name each store after all commands up to it, whose changes it includes."""
     found: dict[T, Stores] = {}
     before = None

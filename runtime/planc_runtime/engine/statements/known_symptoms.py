@@ -100,7 +100,7 @@ def _is_same(first: Any, second: Any) -> bool:
     if isinstance(first, Mapping):
         return _is_same([*first.items()], [*second.items()])
     if isinstance(first, list | tuple):
-        return len(first) == len(second) and all(map(_is_same, first, second))
+        return len(first) == len(second) and all(map(_is_same, first, second, strict=False))
     if is_dataclass(first) and type(first).__module__.startswith("planc_runtime.plan."):
         names = (each.name for each in fields(first) if each.name != "location")
         return all(_is_same(getattr(first, name), getattr(second, name)) for name in names)

@@ -147,7 +147,7 @@ def _named(name: str, value: Any, scope: Scope) -> NamedValue:
     try:
         found = with_texts(value_of(value, scope), cell_texts_of(value, scope))
         return NamedValue(found, name, quotes=quotes)
-    except (WrongItems, WrongType, Undecided):
+    except WrongItems, WrongType, Undecided:
         raise
     except Missing as missing:
         raise RequestFailed(f"{describe(value)} has no value: {missing}", *quotes) from None

@@ -60,7 +60,7 @@ class _Series:
                 "write it inside `repeat 10 times`"
             )
         if first.variables is not None and all(
-            map(operator.is_, first.variables, last.variables or ())
+            map(operator.is_, first.variables, last.variables or (), strict=False)
         ):
             return "the value was computed only once; read it inside the loop"
         return ""

@@ -86,7 +86,7 @@ def _of_context(name: str) -> Address:
     try:
         endpoint = _read_object(contexts / "meta" / key / "meta.json")["Endpoints"]["docker"]
         url, skips = str(endpoint["Host"]), bool(endpoint.get("SkipTLSVerify"))
-    except (KeyError, TypeError):
+    except KeyError, TypeError:
         raise CannotRun(
             f"there is no Docker context `{name}`",
             help="choose one from `docker context ls` with `docker context use NAME`",
@@ -116,6 +116,6 @@ def _checked(url: str, tls: Tls | None) -> Address:
 def _read_object(path: Path) -> dict[str, Any]:
     try:
         content = json.loads(path.read_bytes())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return {}
     return content if isinstance(content, dict) else {}

@@ -28,5 +28,5 @@ def environment_logins() -> dict[str, Any]:
     """Return the logins of the variable by registry. Like `docker`, skip an invalid value."""
     try:
         return dict(AuthConfig.parse_auth(json.loads(os.environ["DOCKER_AUTH_CONFIG"])["auths"]))
-    except (AttributeError, DockerException, KeyError, TypeError, ValueError):
+    except AttributeError, DockerException, KeyError, TypeError, ValueError:
         return {}

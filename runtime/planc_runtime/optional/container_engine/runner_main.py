@@ -35,7 +35,7 @@ def _join_engine(name: str, socket: str) -> Any:
     try:
         api = connect(address).api
         own = api.inspect_container(name)
-    except (CannotRun, DockerException, OSError):
+    except CannotRun, DockerException, OSError:
         return None
     work = str(protocol.WORK)
     volume = next(each["Source"] for each in own["Mounts"] if each["Destination"] == work)

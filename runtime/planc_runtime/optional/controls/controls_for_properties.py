@@ -238,7 +238,7 @@ class Derivation:
             return None
         try:
             return float(value_of(value, self._run.scope()))
-        except (Missing, TypeError, ValueError):
+        except Missing, TypeError, ValueError:
             return None
 
 

@@ -30,7 +30,7 @@ def body_values(text: str) -> frozenset[Hashable]:
     """Return the body of an HTTP response and, if it is JSON, every value inside it."""
     try:
         return frozenset({text.strip(), *nested_values(parse_json(text))})
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return frozenset({text.strip()})
 
 

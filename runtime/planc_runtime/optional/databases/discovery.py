@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from planc_host.program_lookup import install_extra
 from planc_runtime.backend_support.node_inspector import FoundFile
@@ -23,10 +23,8 @@ _MAX_FILES = 20
 """The SQLite files of one service that are read."""
 _MAX_QUOTED = 160
 
-T = TypeVar("T")
 
-
-class Discovery(ABC, Generic[T]):
+class Discovery[T](ABC):
     """`T` is the reader of one database. `nodes` has the replicas of each service."""
 
     def __init__(self, nodes: Mapping[str, Sequence[Any]]) -> None:

@@ -125,7 +125,7 @@ async def with_types_in(value: Any, method: Method, exchange: Exchange) -> Metho
 def _valid_responses() -> Iterator[None]:
     try:
         yield
-    except (DecodeError, UnicodeError, TypeError):
+    except DecodeError, UnicodeError, TypeError:
         raise SchemaError("the server's reflection response is invalid", _NAME_THE_FILE) from None
 
 

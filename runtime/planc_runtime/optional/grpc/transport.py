@@ -359,7 +359,7 @@ def _holds(request: ProtocolRequest, scope: Scope) -> bool:
     assert request.until is not None
     try:
         return bool(request.until(scope))
-    except (LookupError, TypeError, ValueError):
+    except LookupError, TypeError, ValueError:
         return False
 
 

@@ -141,7 +141,7 @@ class Client:
 
     def watch(
         self, resource: Resource, *, labels: str = "", fields: str = ""
-    ) -> AsyncGenerator[WatchEvent, None]:
+    ) -> AsyncGenerator[WatchEvent]:
         """Yield ADDED for each existing object, then SYNCED, then every change, without end."""
         return watch(
             self._transport,
@@ -227,7 +227,7 @@ class Client:
         }
         try:
             await self._request("delete", resource, name, options)
-        except (NotFound, Conflict):
+        except NotFound, Conflict:
             return False
         return True
 
@@ -274,7 +274,7 @@ class Client:
         timestamps: bool = False,
         since_time: str = "",
         tail_lines: int = 0,
-    ) -> AsyncGenerator[bytes, None]:
+    ) -> AsyncGenerator[bytes]:
         """Yield chunks of a container's log. A followed log ends when the container does."""
         query = _query(
             container=container,

@@ -127,7 +127,7 @@ class CredentialPlugin:
         except OSError as error:
             hint = str(settings.get("installHint") or "").strip()
             raise self._error(f"cannot be executed: {error.strerror}", hint) from None
-        except (AttributeError, KeyError, TypeError, ValueError):
+        except AttributeError, KeyError, TypeError, ValueError:
             raise self._error("has invalid `args` or `env`") from None
         try:
             output, _ = await process.communicate()
@@ -160,7 +160,7 @@ class CredentialPlugin:
             elif not token:
                 raise ValueError
             until = datetime.fromisoformat(expiry).astimezone(UTC) if expiry else None
-        except (AttributeError, KeyError, TypeError, ValueError, ssl.SSLError):
+        except AttributeError, KeyError, TypeError, ValueError, ssl.SSLError:
             raise self._error(
                 f"did not print an ExecCredential of {version} with a token, or with a "
                 "certificate and its key"

@@ -46,7 +46,7 @@ class ExecStream:
                     self.stderr = (self.stderr + data)[-_STDERR_KEPT:]
                 elif channel == _STATUS:
                     self._status += data
-        except (aiohttp.ClientError, OSError):
+        except aiohttp.ClientError, OSError:
             pass  # `wait` reports the missing status.
         finally:
             self.stdout.feed_eof()
@@ -72,7 +72,7 @@ class ExecStream:
     async def _send(self, message: bytes) -> None:
         try:
             await self._socket.send_bytes(message)
-        except (aiohttp.ClientError, OSError):
+        except aiohttp.ClientError, OSError:
             raise self._lost() from None
 
     def _lost(self) -> Unreachable:

@@ -127,7 +127,7 @@ class Journal:
             values = json.loads(text)
             run_id, resource = values.pop("run"), Resource(**values.pop("resource"))
             return Entry(key, run_id, Undo(resource=resource, **values))
-        except (ValueError, KeyError, TypeError, AttributeError):
+        except ValueError, KeyError, TypeError, AttributeError:
             raise self._invalid(key) from None
 
     def _invalid(self, key: str) -> ApiError:

@@ -89,7 +89,7 @@ async def keep(client: Client, uid: str) -> None:
             async with asyncio.timeout(deadline - began):
                 await client.update(LEASES, LEASE_NAME, renew)
             deadline = began + DURATION
-        except (NotFound, TimeoutError):
+        except NotFound, TimeoutError:
             raise LeaseLost from None
         except ApiError:
             if time.monotonic() + RENEW_SECONDS >= deadline:

@@ -23,7 +23,7 @@ def require_permission(program: str) -> None:
     try:
         documents = filter(None, yaml.safe_load_all(path.read_bytes()))
         is_allowed = all(_allows(each, program) for each in documents)
-    except (AttributeError, KeyError, OSError, TypeError, ValueError, yaml.YAMLError):
+    except AttributeError, KeyError, OSError, TypeError, ValueError, yaml.YAMLError:
         raise CannotRun(
             f"cannot read the policy for credential plug-ins in {path}",
             help="it must be a YAML file whose `credentialPluginPolicy` is AllowAll, DenyAll or "

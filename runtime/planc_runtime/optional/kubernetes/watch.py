@@ -31,7 +31,7 @@ async def watch(
     resource: Resource,
     selectors: Mapping[str, str],
     snapshot: Callable[[], Awaitable[tuple[list[Object], str]]],
-) -> AsyncGenerator[WatchEvent, None]:
+) -> AsyncGenerator[WatchEvent]:
     known: dict[str, Object] = {}
     version: str | None = None
     failures = 0
@@ -78,7 +78,7 @@ def _differences(old: Mapping[str, Object], new: Mapping[str, Object]) -> Iterat
 
 async def _events(
     transport: Transport, resource: Resource, selectors: Mapping[str, str], version: str
-) -> AsyncGenerator[tuple[Literal["ADDED", "MODIFIED", "DELETED", "BOOKMARK"], Object], None]:
+) -> AsyncGenerator[tuple[Literal["ADDED", "MODIFIED", "DELETED", "BOOKMARK"], Object]]:
     query = {
         **selectors,
         "watch": "true",

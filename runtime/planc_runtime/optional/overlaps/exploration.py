@@ -97,7 +97,7 @@ async def _explore(
         watches.note_slow_work()
         first_stack.close(is_final=False)
         raise
-    except (DatabaseError, StepFailed, CancelledError):
+    except DatabaseError, StepFailed, CancelledError:
         conclusion.record_findings()
         raise
     else:

@@ -61,7 +61,7 @@ class SentRequests:
         if request.operation != operation:
             return None
         known = zip(*self.in_series, strict=True) if self.in_series else [()] * len(values)
-        return Request(operation, list(map(_repeated, request.values, values, known)))
+        return Request(operation, list(map(_repeated, request.values, values, known, strict=False)))
 
     def were_sent_by(self, reply: Reply) -> bool:
         own = requests_of(reply)

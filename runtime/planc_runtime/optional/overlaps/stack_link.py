@@ -67,7 +67,7 @@ class StackLink:
         """Raises StackLost."""
         try:
             data = await read_frame(self.reader)
-        except (OSError, EOFError):
+        except OSError, EOFError:
             raise StackLost from None
         try:
             logins, message = _Unpickler(io.BytesIO(data), self).load()

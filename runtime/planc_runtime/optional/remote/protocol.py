@@ -64,7 +64,7 @@ async def receive(reader: asyncio.StreamReader) -> Message | None:
     try:
         fields = json.loads(await reader.readuntil())
         packed = await reader.readexactly(fields.pop("size"))
-    except (asyncio.IncompleteReadError, ConnectionError):
+    except asyncio.IncompleteReadError, ConnectionError:
         return None
     payload = zlib.decompressobj().decompress(packed, _CHUNK)
     return Message(fields.pop("kind"), fields, payload)

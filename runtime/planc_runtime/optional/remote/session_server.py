@@ -75,7 +75,7 @@ class SessionServer:
             try:
                 async with asyncio.timeout(4 * protocol.SILENCE_SECONDS):
                     await writer.drain()
-            except (ConnectionError, TimeoutError):
+            except ConnectionError, TimeoutError:
                 if not writer.is_closing():
                     writer.transport.abort()
 

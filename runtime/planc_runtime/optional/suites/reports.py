@@ -145,7 +145,7 @@ class Reports:
     def _recall(self, record: Path) -> _Habit:
         try:
             habit = _Habit(*json.loads(record.read_text("utf-8")))
-        except (OSError, ValueError, TypeError):
+        except OSError, ValueError, TypeError:
             return _Habit()
         return habit if self.run and habit.run == self.run else _Habit(shares=habit.shares)
 

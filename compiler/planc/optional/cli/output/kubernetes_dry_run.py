@@ -72,5 +72,5 @@ def _source(fault: m.FaultInjection, root: Path) -> str:
     try:
         lines = (root / fault.span.path).read_text(encoding="utf-8-sig").split("\n")
         return lines[fault.span.line - 1].strip()
-    except (OSError, ValueError, IndexError):
+    except OSError, ValueError, IndexError:
         return FAULTS[fault.name].form

@@ -28,7 +28,7 @@ def render_report(run: Path | None, reports: Path, title: str, replay: str) -> P
         names = {"title": title, "plan_title": title, "replay": replay}
         summary.model_copy(update=names).write(folder)
         return render(analyze(reports)).index
-    except (OSError, PlancError):
+    except OSError, PlancError:
         # The finding is saved already, and a full disk must not keep it from being printed.
         shutil.rmtree(reports, ignore_errors=True)
         return None

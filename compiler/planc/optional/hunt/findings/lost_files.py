@@ -35,7 +35,7 @@ def describe_lost_files(
     return f"Of {len(files)} files with unsynced changes, it is enough to lose {described}."
 
 
-def fewest(items: Sequence[_T], fails: Callable[[Sequence[_T]], bool]) -> list[_T]:
+def fewest[T](items: Sequence[_T], fails: Callable[[Sequence[_T]], bool]) -> list[_T]:
     """Remove chunks of decreasing size, as delta debugging does."""
     kept, size = list(items), len(items)
     while size > 1:

@@ -106,7 +106,7 @@ class Matrix:
         while sum(widths) > _WIDTH and len(shown) > 2:
             del widths[-1], shown[-1]
         for row in zip(*shown, strict=True):
-            yield "".join(map(str.ljust, row, widths)).rstrip()
+            yield "".join(map(str.ljust, row, widths, strict=False)).rstrip()
         if hidden := len(columns) + 1 - len(shown):
             yield f"the report has {hidden} more of these columns"
 

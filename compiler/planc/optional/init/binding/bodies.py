@@ -63,7 +63,7 @@ def decoded(request: SentRequest) -> Body:
                 return Body(Encoding.TEXT, text)
             if _spelling(text) == _spelling(json.dumps(values, allow_nan=False)):
                 return Body(Encoding.JSON, values)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             return Body(Encoding.TEXT, text)
         return Body(Encoding.JSON, values, "its JSON repeats no field and shortens the numbers")
     if kind == MEDIA_TYPES["form"] and "=" in text and not text.startswith("<"):

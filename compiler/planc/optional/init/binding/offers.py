@@ -137,7 +137,7 @@ class Page:
     def json(self) -> Any:
         try:
             return json.loads(self.text)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             return None
 
     @cached_property

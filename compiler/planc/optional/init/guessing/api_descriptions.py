@@ -53,7 +53,7 @@ def _parsed(text: str) -> Any:
         if embedded := _EMBEDDED.search(text):
             return json.JSONDecoder().raw_decode(text, embedded.end())[0]
         return parse_yaml(text) if re.search(r"(?m)^(openapi|swagger):", text) else None
-    except (ValueError, RecursionError, yaml.YAMLError):
+    except ValueError, RecursionError, yaml.YAMLError:
         return None
 
 

@@ -32,7 +32,7 @@ Example = tuple[str, dict[str, Any]]
 def examples_in(text: str) -> list[Example]:
     try:
         return list(_in_collection(json.loads(text)))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return list(_in_text(text))
 
 

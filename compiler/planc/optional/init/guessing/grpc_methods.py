@@ -50,7 +50,7 @@ class GrpcSender:
     def _methods(self) -> dict[str, Method]:
         try:
             methods = asyncio.run(reflected_methods(self._reflect))
-        except (schema.SchemaError, grpc.RpcError):
+        except schema.SchemaError, grpc.RpcError:
             return {}
         return {e.path[1:].replace("/", "."): e for e in methods if not e.path.startswith("/grpc.")}
 
@@ -96,7 +96,7 @@ class GrpcSender:
             text = json.dumps(messages.decode(method.response, reply), default=str)
         except grpc.RpcError as error:
             return Answer(_STATUSES.get(error.code().name, 500))
-        except (messages.BadValue, schema.SchemaError, ValueError):
+        except messages.BadValue, schema.SchemaError, ValueError:
             return Answer(400)
         return Answer(200, text=text)
 

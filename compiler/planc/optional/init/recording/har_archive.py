@@ -91,7 +91,7 @@ def _parsed(path: Path, data: bytes, attachment: Callable[[str], bytes | None]) 
         place = f"line {error.lineno}, column {error.colno}"
         problem = f"its JSON is invalid or incomplete at {place}" if data.strip() else "it is empty"
         raise UsageError(f"`{path}` is not a HAR file: {problem}", EXPORT_AGAIN) from None
-    except (RecursionError, ValueError):
+    except RecursionError, ValueError:
         document = None
     match document:
         case {"log": {"entries": list(entries)} as log}:

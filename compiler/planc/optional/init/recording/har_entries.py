@@ -138,7 +138,7 @@ def _with_request_body(seen: Captured, request: _Object, attachment: Attachment)
 def _encoded(text: str, charset: str) -> bytes:
     try:
         return text.encode(charset or "utf-8", "surrogateescape")
-    except (LookupError, ValueError):
+    except LookupError, ValueError:
         return text.encode("utf-8", "replace")
 
 

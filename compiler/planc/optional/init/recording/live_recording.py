@@ -222,7 +222,7 @@ def _answers(service_port: ServicePort, upstream: int) -> bool:
         with closing(http.client.HTTPConnection(LOOPBACK, upstream, timeout=2)) as connection:
             connection.request("GET", "/", headers={"Host": service_port.entry_point().host})
             return connection.getresponse().status not in STARTING
-    except (OSError, ValueError, http.client.HTTPException):
+    except OSError, ValueError, http.client.HTTPException:
         return False
 
 

@@ -50,7 +50,7 @@ def send_to(address: str, entry_point: EntryPoint, request: SentRequest) -> Answ
     """The `Send` for the node at an address."""
     try:
         return ask(address, entry_point, request)
-    except (NotSent, NoResponse, TimeoutError):
+    except NotSent, NoResponse, TimeoutError:
         return Answer(0)
 
 

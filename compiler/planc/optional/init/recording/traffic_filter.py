@@ -71,7 +71,7 @@ def origin_of(url: str) -> Origin | None:
         parts = urlsplit(url)
         default = {"http": 80, "ws": 80, "https": 443, "wss": 443}[parts.scheme]
         host, port = parts.hostname or "", parts.port or default
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         return None
     return Origin(host, port) if re.fullmatch(r"[\w.:-]+", host) else None
 

@@ -147,7 +147,7 @@ def probed(address: str, entry_point: EntryPoint) -> tuple[OpenPort | None, bool
 
     try:
         unknown = status(_UNKNOWN_PATH)
-    except (NotSent, TimeoutError):
+    except NotSent, TimeoutError:
         # A server may open its port long before its workers accept from it.
         return None, False
     except NoResponse:
@@ -158,7 +158,7 @@ def probed(address: str, entry_point: EntryPoint) -> tuple[OpenPort | None, bool
     for path in candidates:
         try:
             answer = OpenPort(entry_point.port, path, status(path))
-        except (NotSent, NoResponse, TimeoutError):
+        except NotSent, NoResponse, TimeoutError:
             continue
         # A catch-all page may serve only some paths, such as those with two segments.
         paths = PathProbe(Visitor(address, entry_point))

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import TypeVar
 
 from planc.optional.init.learning.learned_load import LearnedLoad
 from planc.optional.init.learning.stack_facts import StackFacts
@@ -15,7 +14,6 @@ from planc_runtime.results.verdict_rule import Result
 
 _ROUNDS = 2
 _PlanOf = Callable[[StackFacts], StackPlan]
-_Line = TypeVar("_Line")
 
 
 def try_plan(sessions: StackSessions, use: str, plan: StackPlan, plan_of: _PlanOf) -> None:
@@ -50,9 +48,9 @@ def run_lines(
         return sessions.run(lambda _: "\n".join(map(str, lines)))
 
 
-def failures_of(
-    lines: Sequence[_Line], results: Sequence[ExpectationSummary]
-) -> list[tuple[_Line | None, ExpectationSummary]]:
+def failures_of[T](
+    lines: Sequence[T], results: Sequence[ExpectationSummary]
+) -> list[tuple[T | None, ExpectationSummary]]:
     """Return the results that did not pass, each after its line."""
     by_location = {f"survey.plan:{number}": each for number, each in enumerate(lines, 1)}
     return [(by_location.get(e.line), e) for e in results if e.result is not Result.PASSED]

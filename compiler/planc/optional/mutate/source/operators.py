@@ -67,7 +67,7 @@ def generate_mutants(path: str, source: bytes, ran: Container[int]) -> list[Muta
     try:
         _, lines = _in_utf8(source)
         tree = syntax_tree(source)
-    except (SyntaxError, ValueError, RecursionError):
+    except SyntaxError, ValueError, RecursionError:
         return []
     found = []
     for statement, node in _mutable_nodes(tree, 0):

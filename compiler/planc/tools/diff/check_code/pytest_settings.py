@@ -67,7 +67,7 @@ def _section(name: str, text: str) -> Mapping[str, Any] | None:
         return dict(parser[_SECTIONS[name]])
     except KeyError:
         return None
-    except (ValueError, TypeError, AttributeError, configparser.Error):
+    except ValueError, TypeError, AttributeError, configparser.Error:
         return {"unreadable": text}
 
 

@@ -22,6 +22,6 @@ def commands_of(path: str, data: bytes, targets: Iterable[str]) -> str:
             recipes = dict(json.loads(data)["scripts"])
         else:
             recipes = dict(_RULE.findall(data.decode()))
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return ""
     return "\n".join(str(recipes[each]) for each in targets if each in recipes)

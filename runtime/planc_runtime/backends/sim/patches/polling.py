@@ -9,7 +9,7 @@ import selectors
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 from select import POLLERR, POLLHUP, POLLIN, POLLNVAL, POLLOUT, POLLPRI
-from typing import Any, Self, TypeVar
+from typing import Any, Self
 
 from planc_runtime.backends.sim.loop_scheduling import QUANTUM
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
@@ -18,8 +18,6 @@ from planc_runtime.backends.sim.readiness import Watch
 from planc_runtime.backends.sim.socket_table import descriptor_number
 from planc_runtime.backends.sim.sockets import FIRST_DESCRIPTOR, os_error
 from planc_runtime.backends.sim.unsupported import unsupported_function
-
-T = TypeVar("T")
 
 _DEFAULT_EVENTS = POLLIN | POLLPRI | POLLOUT
 _SELECTED = ((POLLIN, POLLHUP | POLLERR), (POLLOUT, POLLERR), (POLLPRI, 0))
@@ -48,7 +46,7 @@ def _patch_selector(patches: Patches, selector: type, name: str, simulated: Any)
     patches.held(selector, name, per_process(vars(selector)[name], simulated, nodes_only=True))
 
 
-def _await_events(
+def _await_events[T](
     process: Process, numbers: Collection[int], scan: Callable[[], T], timeout: float | None
 ) -> T:
     """Return the result of `scan` as soon as it is true, or after the timeout in seconds."""

@@ -38,7 +38,7 @@ def installed() -> c.Library | None:
     try:
         library = c.Library()
         default_vfs = library.usual()
-    except (ImportError, OSError, AttributeError, ValueError):
+    except ImportError, OSError, AttributeError, ValueError:
         return None
     system = c.FileSystem(2, ctypes.sizeof(c.OpenFile), 4096, None, NAME.encode(), None)
     for name in ("xDlOpen", "xDlError", "xDlSym", "xDlClose"):

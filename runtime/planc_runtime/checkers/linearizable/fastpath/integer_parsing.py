@@ -45,7 +45,7 @@ def integers(values: Sequence[Any]) -> Numbers:
         if values and type(values[0]) is int:
             return _from_integers(values)
         return _parse_digits(values)
-    except (TypeError, struct.error):
+    except TypeError, struct.error:
         pass
     try:
         return _parse_digits([canonical(value) for value in values])

@@ -199,7 +199,7 @@ def _arguments(
             if code == READ:
                 value[rows] = values.of([operation.value for operation in chosen])
             key[rows] = keys.of_names(names)
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         raise NotApplicable from None
     return key, old, value
 

@@ -8,12 +8,10 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
 from pathlib import PurePosixPath as Name
-from typing import TypeVar
 
 from planc_runtime.code_coverage.source_tree import SourceTree
 from planc_vocabulary.source_languages import Language
 
-T = TypeVar("T")
 Mentions = Callable[[str], bool]
 """Returns whether an executable contains a text."""
 
@@ -58,7 +56,7 @@ def code_of(file: Name, tree: SourceTree) -> str:
     return _COMMENT.sub("", text_of(file, tree))
 
 
-def closure(first: Iterable[T], following: Callable[[T], Iterable[T]]) -> Iterator[T]:
+def closure[T](first: Iterable[T], following: Callable[[T], Iterable[T]]) -> Iterator[T]:
     """Yield some items and all that follow from them, each once."""
     found = list(dict.fromkeys(first))
     seen = set(found)

@@ -27,7 +27,7 @@ class DockerBackend:
         return interruptible_loop.run(lambda: _in_world(settings, chosen, main))
 
 
-async def _in_world(
+async def _in_world[T](
     settings: Settings, chosen: config.DockerConfig, main: Callable[[World], Awaitable[T]]
 ) -> T:
     world = await DockerWorld.open(settings, chosen)

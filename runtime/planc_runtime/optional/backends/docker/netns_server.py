@@ -135,7 +135,7 @@ def _session(name: str) -> int | None:
     """Return the session of the process that an entry of /proc describes."""
     try:
         return os.getsid(int(name))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
 
 

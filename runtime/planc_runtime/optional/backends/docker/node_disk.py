@@ -59,7 +59,9 @@ class FileAccess:
         return partial(_exchange, own, function, arguments)
 
 
-def _exchange(server: socket.socket, function: Callable[..., T], arguments: tuple[Any, ...]) -> T:
+def _exchange[T](
+    server: socket.socket, function: Callable[..., T], arguments: tuple[Any, ...]
+) -> T:
     with server, server.makefile("rwb") as stream:
         pickle.dump((function, arguments), stream)
         stream.flush()

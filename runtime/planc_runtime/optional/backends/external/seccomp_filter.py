@@ -68,7 +68,7 @@ class SeccompFilter:
             protocol = os.getxattr(caller.opened(call.arguments[0]), "system.sockprotoname")
             if not protocol.startswith(b"UDP") or self._calls[call.number] != "connect":
                 hosts.refused[address] = None
-        except (OSError, ValueError, OverflowError, struct.error):
+        except OSError, ValueError, OverflowError, struct.error:
             pass  # An address that cannot be read is refused.
         return False
 

@@ -161,7 +161,7 @@ class Disruptions:
         while True:
             try:
                 await self.client.create(PODS / "eviction", eviction, name=pod.pod)
-            except (NotFound, Conflict):
+            except NotFound, Conflict:
                 return f"pod {pod.pod} was already gone"
             except DisruptionBudgetExceeded:
                 if time.monotonic() >= deadline:

@@ -94,7 +94,7 @@ class LogCopier:
             return False
         return True
 
-    async def append(self, stream: AsyncGenerator[bytes, None], position: Position) -> None:
+    async def append(self, stream: AsyncGenerator[bytes], position: Position) -> None:
         """Write the new lines of a stream without their timestamps."""
         copied, repeats, pending = position.time, position.lines, b""
 

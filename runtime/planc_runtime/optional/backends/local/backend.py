@@ -30,7 +30,7 @@ class LocalBackend:
         return interruptible_loop.run(lambda: _in_world(settings, main))
 
 
-async def _in_world(settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
+async def _in_world[T](settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
     world = await LocalWorld.open(settings)
     try:
         return await main(world)

@@ -100,5 +100,5 @@ def _with_identity(redacted: dict[str, Any], original: dict[str, Any]) -> dict[s
         if name in _IDENTITY and isinstance(value, str):
             redacted[name] = value
         elif name in ("expectations", "nodes") and isinstance(value, list):
-            redacted[name] = [*map(_with_identity, redacted[name], value)]
+            redacted[name] = [*map(_with_identity, redacted[name], value, strict=False)]
     return redacted

@@ -55,7 +55,7 @@ class Hook:
             threads = tuple(ids[int(each)] for each in inner)
             helpers = tuple(ids[each] for each in map(int, optional.split()) if each in ids)
             hook = Hook(process.pid, Language(language), int(number), threads, helpers, file)
-        except (OSError, ValueError, KeyError):
+        except OSError, ValueError, KeyError:
             return None
         if not hook.signal or process.handles(hook.signal):
             return hook

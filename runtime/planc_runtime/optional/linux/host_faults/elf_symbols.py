@@ -18,7 +18,7 @@ def functions(image: bytes) -> dict[str, int]:
         raise ValueError("not a 64-bit little-endian ELF image")
     try:
         return _functions(image)
-    except (KeyError, struct.error):
+    except KeyError, struct.error:
         raise ValueError("an image that is cut off or damaged") from None
 
 

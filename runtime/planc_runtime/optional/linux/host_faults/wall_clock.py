@@ -117,7 +117,7 @@ def _is_executing(pid: int, ranges: Iterable[range]) -> bool:
         try:
             with open(f"/proc/{pid}/task/{thread}/syscall") as file:
                 instruction_pointer = file.read().split()[-1]
-        except (OSError, IndexError):
+        except OSError, IndexError:
             # Some kernels lack this file. A thread is very unlikely to be in the four patched
             # bytes.
             continue

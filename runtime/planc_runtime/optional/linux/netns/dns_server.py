@@ -64,7 +64,7 @@ def respond(query: bytes, table: NameTable | None) -> bytes | None:
             labels.append(query[end + 1 : end + 1 + length])
             end += 1 + length
         kind, _ = struct.unpack_from("!HH", query, end + 1)
-    except (struct.error, IndexError):
+    except struct.error, IndexError:
         return None
     if flags & (_IS_RESPONSE | _OPCODE) or questions != 1 or length:
         return None

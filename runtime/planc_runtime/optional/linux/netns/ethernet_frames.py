@@ -60,7 +60,7 @@ def transport_of(frame: bytes) -> tuple[int, int] | None:
                 start, offset = start + 8, offset >> 3
         else:
             return None
-    except (IndexError, struct.error):
+    except IndexError, struct.error:
         return None
     return None if offset else (protocol, start)
 

@@ -91,7 +91,7 @@ class Prober:
         while True:
             try:
                 frame = probes.recv(2048)
-            except (BlockingIOError, InterruptedError):
+            except BlockingIOError, InterruptedError:
                 return
             except OSError as error:
                 if error.errno == errno.ENETDOWN:

@@ -61,7 +61,7 @@ def _parse(packet: bytes, at: float, *, is_sent: bool) -> Packet | None:
         else:
             return None
         source, target = struct.unpack_from("!HH", packet, start)
-    except (IndexError, ValueError, struct.error):
+    except IndexError, ValueError, struct.error:
         return None
     ports = (source, target) if is_sent else (target, source)
     opens, closes = bool(flags & SYN), bool(flags & (FIN | RST))

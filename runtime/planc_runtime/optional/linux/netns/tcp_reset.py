@@ -123,7 +123,7 @@ def _diagnosis_of(bridge: Bridge, host: str) -> contextlib.closing[Netlink]:
 
 
 def _uses(identity: bytes, ports: tuple[int | None, int | None]) -> bool:
-    return any(map(operator.eq, ports, struct.unpack_from("!xHH", identity)))
+    return any(map(operator.eq, ports, struct.unpack_from("!xHH", identity), strict=False))
 
 
 def _mapped(address: str) -> bytes:

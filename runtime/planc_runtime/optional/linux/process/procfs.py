@@ -99,7 +99,7 @@ def resident_bytes(pid: int) -> int:
     try:
         with open(f"/proc/{pid}/statm", "rb") as file:
             pages = int(file.read().split()[1])
-    except (OSError, IndexError):
+    except OSError, IndexError:
         return 0
     return pages * os.sysconf("SC_PAGE_SIZE")
 

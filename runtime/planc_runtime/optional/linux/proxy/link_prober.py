@@ -66,7 +66,7 @@ class Prober:
                     started_at = time.monotonic()
                     await self._loop.sock_sendall(attempt, _NUMBER.pack(number))
                     await arrived
-        except (TimeoutError, OSError):
+        except TimeoutError, OSError:
             # If this process was descheduled, the bytes may have arrived despite the timeout.
             if not arrived.done() or arrived.cancelled():
                 return None

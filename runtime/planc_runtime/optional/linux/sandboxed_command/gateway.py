@@ -15,14 +15,12 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from functools import partial
-from typing import TypeVar
 
 from planc_runtime.optional.linux.netns import namespaces
 from planc_runtime.optional.linux.netns.bridge import INTERFACE, wait_until_up
 from planc_runtime.optional.linux.netns.rtnetlink import LOOPBACK, Interfaces
 
 Endpoint = tuple[str, int]
-T = TypeVar("T")
 
 _GATEWAY, _COMMAND, _PREFIX = "192.0.0.1", "192.0.0.2", 30
 """RFC 7335 reserves these for use inside one host, so no server has them."""
@@ -101,7 +99,7 @@ class Gateway:
         return listener
 
 
-def _in_thread(work: Callable[[], T]) -> T:
+def _in_thread[T](work: Callable[[], T]) -> T:
     """A thread in a user namespace can leave the host's network, but can never return to it."""
     with ThreadPoolExecutor(1) as thread:
         return thread.submit(work).result()

@@ -44,7 +44,7 @@ class SignalWatch:
         """Observe one of `syscall_sets.SIGNALS`. Return False if the run is evicted."""
         try:
             self._observe(call, arguments, thread)
-        except (OSError, OverflowError):
+        except OSError, OverflowError:
             return True
         if not (found := self._interrupting & self._frequent):
             return True

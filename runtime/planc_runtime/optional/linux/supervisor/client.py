@@ -18,15 +18,13 @@ from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, BinaryIO, TypeVar
+from typing import Any, BinaryIO
 
 import planc_vocabulary
 from planc_host.system_calls.resources import original_descriptor_limit
 from planc_runtime.errors import CannotRun
 from planc_runtime.optional.linux.process.libc import watch_process
 from planc_runtime.optional.linux.supervisor.json_lines import LineBuffer, Message, Outbox
-
-T = TypeVar("T")
 
 _ROOT = Path(__file__).resolve().parents[4]
 """The directory that contains the package planc_runtime."""
@@ -366,7 +364,7 @@ def _wait(process: subprocess.Popen[bytes], timeout: float) -> bool:
     return process.returncode is not None
 
 
-def _resolve(future: asyncio.Future[T], result: T) -> None:
+def _resolve[T](future: asyncio.Future[T], result: T) -> None:
     """Set the result of a future unless its waiter has given up."""
     if not future.done():
         future.set_result(result)

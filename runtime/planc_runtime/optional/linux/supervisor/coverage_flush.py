@@ -67,7 +67,7 @@ class CoverageFlusher:
             self._socket.settimeout(timeout)
             try:
                 message_kind, pid = self._socket.recv(64).split()
-            except (TimeoutError, BlockingIOError):
+            except TimeoutError, BlockingIOError:
                 return received
             (self._measured if message_kind == b"hello" else self._saved).add(int(pid))
             received, timeout = True, 0.0

@@ -109,7 +109,7 @@ class AccessObserver:
                 return
             try:
                 self._note(name, call)
-            except (OSError, OverflowError, ValueError, struct.error):
+            except OSError, OverflowError, ValueError, struct.error:
                 # An interrupted call has done nothing, and is seen again if it is restarted.
                 if self._broker.is_waiting(call):
                     self._object("makes calls that planc cannot inspect on this host")

@@ -7,14 +7,12 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
 from functools import cached_property
-from typing import TypeVar
 
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk
 
-T = TypeVar("T")
 _DECLARATIONS = n.Client | n.Workload | n.Scenario | n.FaultDeclaration
 _BLOCKS = _DECLARATIONS | n.Together | n.ExploreTogether | n.Run | n.For | n.At
 _COMMENT = re.compile(r"([ \t]*#.*)?")
@@ -93,7 +91,7 @@ class Item:
         return self.lead + self.head + self.mark + body + self.tail
 
 
-def all_of(kind: type[T], root: object) -> list[T]:
+def all_of[T](kind: type[T], root: object) -> list[T]:
     """Return the nodes of a kind in a node or in a tuple of nodes, in the order of the text."""
     return [e for e in sorted(walk(root), key=lambda e: e.span.start) if isinstance(e, kind)]
 

@@ -71,7 +71,7 @@ def child(target: Target, *keys: str | int) -> Target:
     for key in keys:
         try:
             found = found[key]
-        except (LookupError, TypeError):
+        except LookupError, TypeError:
             found = {}
     return replace(target, schema=found)
 

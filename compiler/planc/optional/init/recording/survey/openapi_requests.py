@@ -84,7 +84,7 @@ def read_api(document: Document, prefix: str, limit: int = MAX_OPERATIONS) -> Ap
         except NoExample as error:
             reason = str(error) or "planc found no valid example value"
             api.omitted.append(f"{method.upper()} {path}: {reason}")
-        except (AttributeError, LookupError, TypeError, ValueError, RecursionError):
+        except AttributeError, LookupError, TypeError, ValueError, RecursionError:
             api.omitted.append(f"{method.upper()} {path}: its description is malformed")
         else:
             while any(each.name == request.name for each in api.requests):

@@ -18,7 +18,7 @@ def matching_strings(pattern: str, shortest: int) -> Iterator[str]:
     try:
         with warnings.catch_warnings(action="ignore"):
             parsed = _parser.parse(pattern)
-    except (re.error, OverflowError, RecursionError):
+    except re.error, OverflowError, RecursionError:
         return
     for repeats in sorted({1, 3, 8, *range(max(shortest - 8, 1), shortest + 1)}):
         yield _text(parsed, repeats)

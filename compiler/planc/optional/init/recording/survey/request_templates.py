@@ -119,7 +119,7 @@ def part_at(value: Any, place: Place) -> Any:
     try:
         for key in place:
             value = value[key]
-    except (LookupError, TypeError):
+    except LookupError, TypeError:
         return None
     return value
 

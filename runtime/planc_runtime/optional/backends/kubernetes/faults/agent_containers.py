@@ -119,7 +119,7 @@ class AgentContainers:
                 await self._client.patch(
                     PODS / "ephemeralcontainers", pod.pod, patch, type="strategic"
                 )
-            except (NotFound, Conflict):
+            except NotFound, Conflict:
                 raise _replaced(pod) from None
         if "running" not in container_status(body, name).get("state", {}):
             await self._client.wait_for(PODS, pod.pod, lambda now: _has_started(pod, now, name))

@@ -13,7 +13,6 @@ import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TypeVar
 
 from planc_runtime.interfaces.backend import RunningCommand
 from planc_runtime.interfaces.node import Launch
@@ -24,8 +23,6 @@ from planc_runtime.optional.backends.local.setups.store import Record, Store
 from planc_runtime.optional.backends.local.setups.write_back import write_back
 from planc_runtime.optional.linux.syscalls.access_observer import Report
 from planc_vocabulary.result_kinds import Routine
-
-T = TypeVar("T")
 
 LOG = "setups.log"
 """The file in the scenario's directory that says what became of each command."""
@@ -71,7 +68,7 @@ class SetupRunner:
             return await self._run_plainly("planc's cache is not writable")
         try:
             tree = await in_thread(packed_tree.scan, self._config.data, judgement.MAX_RESULT)
-        except (OSError, packed_tree.NotCopyable):
+        except OSError, packed_tree.NotCopyable:
             return await self._run_plainly(_NOT_COPYABLE)
         self._before, self._key = tree.digest, self._config.key(tree.digest)
         self._times_before = {each.path: each.modified for each in tree.entries}
@@ -156,7 +153,7 @@ class SetupRunner:
             try:
                 pack = stack.enter_context(tempfile.TemporaryFile(dir=data.parent)).fileno()
                 before = await in_thread(packed_tree.scan, data, judgement.MAX_RESULT, (), pack)
-            except (OSError, packed_tree.NotCopyable):
+            except OSError, packed_tree.NotCopyable:
                 return await self._run_plainly(_NOT_COPYABLE)
             started = time.time()
             status, report = await self._run_observed()
@@ -241,7 +238,7 @@ def log(scenario: Path, launch: Launch, step: SetupStep, sentence: str) -> None:
         file.write(f"setup {step.number} of {info.cluster}.{info.name}: {sentence}\n")
 
 
-async def in_thread(function: Callable[..., T], *arguments: object) -> T:
+async def in_thread[T](function: Callable[..., T], *arguments: object) -> T:
     """Call a function in a thread, which must not write into a scenario that has been closed."""
     task = asyncio.ensure_future(asyncio.to_thread(function, *arguments))
     try:

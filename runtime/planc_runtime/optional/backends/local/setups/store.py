@@ -82,7 +82,7 @@ class Store:
                 raw = json.loads(file.read(length))
                 record = Record(**{**raw, "entries": [Entry(*each) for each in raw["entries"]]})
                 os.utime(file.fileno())
-            except (OSError, ValueError, TypeError, KeyError):
+            except OSError, ValueError, TypeError, KeyError:
                 found = None
             else:
                 found = record, file.fileno()

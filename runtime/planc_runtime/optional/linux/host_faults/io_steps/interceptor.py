@@ -134,7 +134,7 @@ class StepInterceptor:
             attempt = None
             if self._broker.is_waiting(call) and not _is_closed(caller, call):
                 self._cannot_see(Unseen.PROCESS, procfs.command_line(call.thread).split(" ")[0])
-        except (OSError, OverflowError):
+        except OSError, OverflowError:
             attempt = None  # The kernel rejects the call too, or the caller has gone.
         if attempt is None:
             self._broker.dispatch(call)

@@ -113,7 +113,7 @@ class StatementInterceptor:
         except PermissionError:
             if self._broker.is_waiting(call):
                 self._cannot_see("", "")
-        except (OSError, OverflowError):
+        except OSError, OverflowError:
             pass  # The kernel rejects the call too, or the caller has gone.
         if not is_taken:
             self._next(call)

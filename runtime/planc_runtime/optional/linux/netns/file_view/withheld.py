@@ -90,7 +90,7 @@ class WithheldChanges:
     def _rows(self) -> list[tuple[str, str | None, str]]:
         try:
             return list(json.loads(Path(self._folder, _INDEX).read_bytes()))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return []
 
     def _current(self) -> Iterator[Change]:
