@@ -56,9 +56,10 @@ def test_the_reports_of_the_run_that_ends_last_stay(project: Path, planc: Planc)
     (project / "conftest.py").write_text(
         "import os\n"
         "def pytest_sessionfinish():\n"
-        f"    pid = os.pidfd_open({holder.pid})\n"
         "    import signal, select\n"
-        "    signal.pidfd_send_signal(pid, signal.SIGKILL)\n"
+        "    from planc_runtime.optional.linux.process.libc import watch_process\n"
+        f"    pid = watch_process({holder.pid})\n"
+        f"    os.kill({holder.pid}, signal.SIGKILL)\n"
         "    select.select([pid], [], [])\n"
     )
     done = planc("run", "--seed", "2")

@@ -116,10 +116,10 @@ def test_a_campaign_that_tests_nothing_is_not_clean(register, planc, monkeypatch
     """
     (register / "plans/first.plan").write_text(f'plan "Missing"\n{missing}')
 
-    gated = planc("mutate", "--controls", "--on", "local")
+    whole = planc("mutate", "--controls", "--on", "local")
     untested = planc("mutate", "--controls", "--on", "local", "-k", "untested")
 
-    assert gated.status == 1, gated.out + gated.err
-    assert "the gate `unavailable-rate` was missed: 1 of 2 did not run" in gated.out
+    assert whole.status == 3, whole.out + whole.err
+    assert "`unavailable` did not run: service 'absent' needs 'nosuchd'" in whole.out
     assert untested.status == 3
     assert "no control was applied to any scenario" in untested.out

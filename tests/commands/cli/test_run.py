@@ -21,6 +21,7 @@ from planc.cli.output.run_summary import status_of
 from planc.errors import UsageError
 from planc.execution.runner.result import RunningScenario, RunProgress, RunResult
 from support import launch
+from support.pidfd import pidfd_open
 
 Planc = Callable[..., Any]
 
@@ -290,7 +291,7 @@ def test_when_planc_is_killed_its_run_ends(project: Path) -> None:
 def gone(pid: int, within: float) -> bool:
     """Wait until a process that is not a child of this one has exited."""
     try:
-        watched = os.pidfd_open(pid)
+        watched = pidfd_open(pid)
     except ProcessLookupError:
         return True
     try:

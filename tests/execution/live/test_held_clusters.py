@@ -20,6 +20,7 @@ import pytest
 from planc.optional.live.channel import Channel
 from planc.optional.live.held_cluster import HeldCluster, Unresponsive
 from support import launch
+from support.pidfd import pidfd_open
 
 pytestmark = pytest.mark.system
 
@@ -65,7 +66,7 @@ def test_up_survives_typos_and_the_end_of_its_input_and_leaves_nothing(project):
         up.stdin.write("repeat 1 times {\n heal\n}")
         up.stdin.close()
         expect(up, "^ok: repeat")
-        node = os.pidfd_open(int(httpx.get(url, trust_env=False).text))
+        node = pidfd_open(int(httpx.get(url, trust_env=False).text))
     assert select.select([node], [], [], 120)[0]
     os.close(node)
 

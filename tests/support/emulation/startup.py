@@ -105,6 +105,7 @@ def _become_macos():
                 vars(module).pop(each, None)
             if "__all__" in vars(module):
                 module.__all__ = [each for each in module.__all__ if each not in missing]
+    os.process_cpu_count = os.cpu_count
     selectors.DefaultSelector = selectors.PollSelector
     proxies = sys.modules["_scproxy"] = types.ModuleType("_scproxy")
     proxies._get_proxies = dict

@@ -12,6 +12,8 @@ from pathlib import Path
 
 import pytest
 
+from support.pidfd import pidfd_open
+
 pytest.importorskip("pygls", reason="pip install -e '.[lsp]'")
 
 from planc.optional.lsp.diagnostics_process import Request
@@ -199,7 +201,7 @@ def test_a_server_that_is_killed_leaves_nothing_behind(tmp_path: Path) -> None:
 def wait_for_end(process: int) -> None:
     """Wait for the exit of a process that is not a child of this one."""
     try:
-        descriptor = os.pidfd_open(process)
+        descriptor = pidfd_open(process)
     except ProcessLookupError:
         return
     poll = select.poll()

@@ -19,6 +19,7 @@ from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, NodeInfo, StopPolicy
 from planc_runtime.optional.backends.local.backend import LocalBackend
 from planc_runtime.optional.backends.local.cluster_environment import LocalWorld
+from support.pidfd import pidfd_open
 
 MARK = "PLANC_TEST_MARK"
 
@@ -108,7 +109,7 @@ def wait_gone(pids: list[int], within: float) -> float:
     began = time.monotonic()
     for pid in pids:
         try:
-            handle = os.pidfd_open(pid)
+            handle = pidfd_open(pid)
         except ProcessLookupError:
             continue
         try:

@@ -87,7 +87,7 @@ def test_a_kernel_without_pidfds_is_supported(
 
     async def main(stage: Stage) -> None:
         await stage.program("n1", "sleep", "1000")
-        monkeypatch.setattr(os, "pidfd_open", missing)
+        monkeypatch.setattr(os, "pidfd_open", missing, raising=False)
 
     run(main)
     assert marked(mark) == []

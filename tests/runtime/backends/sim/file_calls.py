@@ -90,7 +90,8 @@ class Sequence:
 
     def write(self) -> Any:
         handle, data, offset = self.handle(), self.data(), self.offset()
-        halves, flag = [data[:1], data[1:]], os.RWF_DSYNC * self.syncing_writes
+        halves = [data[:1], data[1:]]
+        flag = getattr(os, "RWF_DSYNC", 0) * self.syncing_writes  # conda's Python lacks it.
         ways: dict[str, Callable[[], Any]] = {
             "write": lambda: os.write(handle, data),
             "pwrite": lambda: os.pwrite(handle, data, offset),

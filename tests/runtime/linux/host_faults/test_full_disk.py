@@ -19,7 +19,11 @@ from planc_runtime.interfaces.fault_rules import DiskRule
 pytestmark = pytest.mark.system
 
 WRITING = r"""
-import errno, os, sys, tempfile, time
+import ctypes, errno, os, sys, tempfile, time
+
+def copy_file_range(source, target, count):  # conda's Python lacks it.
+    if ctypes.CDLL(None, use_errno=True).copy_file_range(source, None, target, None, count, 0) < 0:
+        raise OSError(ctypes.get_errno(), "copy_file_range")
 open("f", "w").write("x" * 100)
 os.posix_fallocate(os.open("room", os.O_RDWR | os.O_CREAT), 0, 100)
 other = tempfile.TemporaryFile()
@@ -40,7 +44,7 @@ acts = {
     "reserve": lambda: os.posix_fallocate(os.open("room", os.O_RDWR), 0, 1000),
     "hole": lambda: os.truncate("f", 5000),
     "vector": lambda: os.writev(os.open("v", os.O_RDWR | os.O_CREAT), [b"y", b"y"]),
-    "copy": lambda: os.copy_file_range(os.open("f", 0), os.open("c", os.O_RDWR | os.O_CREAT), 9),
+    "copy": lambda: copy_file_range(os.open("f", 0), os.open("c", os.O_RDWR | os.O_CREAT), 9),
     "send": lambda: os.sendfile(os.open("s", os.O_RDWR | os.O_CREAT), os.open("f", 0), 0, 9),
     "mkdir": lambda: os.mkdir(f"d{time.monotonic_ns()}"),
     "sync": lambda: os.fsync(os.open("f", os.O_RDWR)),

@@ -225,7 +225,8 @@ WAYS = {
     ),
     "copy_file_range": (
         "put('f', 'ab', synced=True); put('g', 'cd', synced=True)\n"
-        "n = os.open('f', os.O_WRONLY); os.copy_file_range(os.open('g', 0), n, 2)",
+        "n = os.open('f', os.O_WRONLY); g = os.open('g', 0)\n"
+        "import ctypes; assert ctypes.CDLL(None).copy_file_range(g, None, n, None, 2, 0) == 2",
         "ab",
     ),
     "by another process": (

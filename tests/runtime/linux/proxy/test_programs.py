@@ -25,6 +25,7 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.optional.linux.process import procfs
 from planc_runtime.testing.cluster_fixture import ClusterFixture
+from support.pidfd import pidfd_open
 
 from .conftest import Play
 
@@ -296,7 +297,7 @@ def test_no_process_is_left_after_a_kill(killed: str, tmp_path: Path) -> None:
 
 def _await_end(pid: int) -> None:
     with contextlib.suppress(ProcessLookupError):
-        handle = os.pidfd_open(pid)
+        handle = pidfd_open(pid)
         try:
             assert select.select([handle], [], [], 20.0)[0], f"{pid} lives on"
         finally:

@@ -23,7 +23,7 @@ _CONTINUE, _SET_OPTIONS, _GET_EVENT_MESSAGE, _SEIZE, _INTERRUPT = 7, 0x4200, 0x4
 _STOP_AT_EXIT, _KILL_WITH_TRACER = 0x40, 1 << 20
 _EXIT_EVENT = 6
 _ALL_THREADS = 0x4000_0000
-_PIDFD_GETFD = 438
+_PIDFD_OPEN, _PIDFD_GETFD = 434, 438
 _DEAD = ("Z", "X", "")
 _libc = ctypes.CDLL(None, use_errno=True)
 
@@ -139,7 +139,10 @@ def shut_down_sockets(pid: int) -> int:
 
     The kernel would close them in the next step of the exit. Peers see the same FIN and RST.
     """
-    count, process = 0, os.pidfd_open(pid)
+    # The image has the user's build of Python, and conda's lacks `os.pidfd_open`.
+    count, process = 0, _libc.syscall(_PIDFD_OPEN, pid, 0)
+    if process < 0:
+        raise _last_error("pidfd_open")
     try:
         for entry in os.listdir(f"/proc/{pid}/fd"):
             if not os.readlink(f"/proc/{pid}/fd/{entry}").startswith("socket:"):
