@@ -69,7 +69,7 @@ bytecode: $(VENV)/.for-test
 
 # The demo from a wheel, with the newest and with the lowest dependencies.
 interpreters: $(VENV)/.for-test
-	.ci/interpreters --demo 3.15 lowest
+	.ci/interpreters --demo newest lowest
 
 # Coverage is a separate target, because it nearly doubles the CPU time.
 coverage: $(VENV)/.for-test

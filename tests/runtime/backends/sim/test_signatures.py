@@ -1,6 +1,6 @@
 """The simulator accepts every argument that this Python's asyncio and standard library accept.
 
-`.ci/interpreters` runs this on each supported version, where a new parameter makes it fail.
+A parameter that a new release of Python adds makes it fail.
 """
 
 from __future__ import annotations
