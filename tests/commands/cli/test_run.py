@@ -274,7 +274,8 @@ def test_when_planc_is_killed_its_run_ends(project: Path) -> None:
         "def stop():\n"
         "    open('pid', 'w').write(str(os.getpid()))\n"
         "    os.kill(os.getppid(), signal.SIGKILL)\n\n"
-        "def wait():\n    signal.pause()\n"
+        # The kernel's own signal for the closed pipe may end a pause before the interrupt does.
+        "def wait():\n    while True:\n        signal.pause()\n"
     )
     command = [sys.executable, "-m", "planc", "run"]
     with subprocess.Popen(
