@@ -55,7 +55,7 @@ inputs:
     description: The name of that artifact.
     default: planc-reports
   python-version:
-    description: A Python to put first on the PATH, and to install planc into. By default, `python` stays the job's own.
+    description: A Python, 3.15 or later, to put first on the PATH and to install planc into. By default, `python` stays the job's own.
     default: ''
   install:
     description: The argument of pip install. The default is the version of planc that contains this action, with the drivers for SQL.
@@ -91,7 +91,7 @@ runs:
         if python -I - 2>/dev/null <<'END'
         import os, pip, sys, sysconfig
         is_managed = os.path.exists(os.path.join(sysconfig.get_path("stdlib"), "EXTERNALLY-MANAGED"))
-        sys.exit(sys.version_info < (3, 11) or (is_managed and sys.prefix == sys.base_prefix))
+        sys.exit(sys.version_info < (3, 15) or (is_managed and sys.prefix == sys.base_prefix))
         END
         then echo "suitable=true"; else echo "suitable=false"; fi >>"$GITHUB_OUTPUT"
 
@@ -100,7 +100,7 @@ runs:
       uses: actions/setup-python@v6
       if: ${{ steps.python.outputs.suitable != 'true' }}
       with:
-        python-version: ${{ inputs.python-version || '3.11' }}
+        python-version: ${{ inputs.python-version || '3.15' }}
         update-environment: ${{ inputs.python-version != '' }}
 
     - id: install

@@ -24,11 +24,18 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     container:
-      image: node:22-bookworm
+      image: python:3.15-bookworm
       # The tests' own container engine cannot store its layers on an overlay.
       options: --privileged --init --volume /tmp
     steps:
-      - run: apt-get update -qq && apt-get install -y -qq python3-venv python3-dev iproute2 nftables default-jdk-headless maven
+      - run: apt-get update -qq && apt-get install -y -qq iproute2 nftables maven
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
       - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: mamba-org/setup-micromamba@v2

@@ -14,7 +14,6 @@ jobs:
       fail-fast: false
       matrix:
         os: [macos-15, windows-2025]
-        python: ['3.11', '3.14']
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     env:
@@ -25,7 +24,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v6
         with:
-          python-version: ${{ matrix.python }}
+          python-version: '3.15'
       - run: python -m pip install -e ".[test]"
       - name: Add the second loopback address, which Linux has by default
         if: runner.os == 'macOS'

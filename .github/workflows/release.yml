@@ -14,6 +14,9 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: pipx run build --wheel
       - run: npm ci && npx vsce package --allow-missing-repository --out "$GITHUB_WORKSPACE/dist/planc.vsix"
         working-directory: grammar/editors/vscode

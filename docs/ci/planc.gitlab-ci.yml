@@ -27,7 +27,7 @@ variables:
   PLANC_HUNT_ARGUMENTS: ''    # further arguments of planc hunt, such as --strict
 
 .planc:
-  image: python:3.11
+  image: python:3.15
   stage: test
   before_script:
     - python -m pip install --quiet --disable-pip-version-check "$PLANC_INSTALL"

@@ -28,7 +28,7 @@ jobs:
 
       - uses: actions/setup-python@v6
         with:
-          python-version: '3.12'      # your project's version; the action installs planc beside your packages
+          python-version: '3.15'      # your project's version; with 3.15, the action installs planc beside your packages
 
       # TODO: install your project, and the programs that its plans start. `planc check --on local` names the missing ones.
 

@@ -5,7 +5,6 @@ It asks the package index, so `.ci/nightly wheels` runs it, and no test does.
 
 from __future__ import annotations
 
-import itertools
 import os
 import subprocess
 import sys
@@ -13,19 +12,18 @@ from pathlib import Path
 
 PROJECT = Path(__file__).resolve().parents[3] / "pyproject.toml"
 PLATFORMS = ("aarch64-apple-darwin", "x86_64-pc-windows-msvc")
-PYTHONS = ("3.11", "3.14")
 
 
 def main() -> int:
     failed = False
-    for platform, python in itertools.product(PLATFORMS, PYTHONS):
+    for platform in PLATFORMS:
         command = [sys.executable, "-m", "uv", "pip", "compile", str(PROJECT), "--extra", "test"]
-        command += ["--python-platform", platform, "--python-version", python]
+        command += ["--python-platform", platform, "--python", sys.executable]
         command += ["--only-binary", ":all:", "--no-header", "--no-annotate"]
         variables = os.environ | {"MACOSX_DEPLOYMENT_TARGET": "14.0"}
         done = subprocess.run(command, env=variables, capture_output=True, text=True, check=False)
         found = done.stderr if done.returncode else f"{len(done.stdout.splitlines())} wheels"
-        print(f"{platform}, Python {python}: {found}")
+        print(f"{platform}: {found}")
         failed |= done.returncode != 0
     return failed
 
