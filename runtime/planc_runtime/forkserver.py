@@ -31,11 +31,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 from planc_host import optional_parts
-from planc_host.startup_tuning import (
-    ONCE_OPTION,
-    defer_dataclass_methods,
-    postpone_collections,
-)
+from planc_host.startup_tuning import ONCE_OPTION, postpone_collections
 from planc_host.system_calls.messages import receive_with_descriptors
 from planc_host.system_calls.processes import STOP_SIGNALS
 from planc_runtime.session_request import REQUEST_OPTION, ForkRequest, SessionRequest
@@ -156,7 +152,6 @@ class ForkServer:
 def _await_only_request(requests: socket.socket) -> list[str] | None:
     """Import until the request arrives. Return pytest's arguments, or None on shutdown."""
     postpone_collections()
-    defer_dataclass_methods()
     with requests:
         for name in _IN_EVERY_SESSION:
             if not select.select([requests], [], [], 0)[0]:

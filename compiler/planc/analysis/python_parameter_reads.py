@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING
 
 from planc.analysis.python_module_checks import pythonpath
 from planc_host import bundled_libraries
-from planc_host.python_syntax import syntax_tree
 
 if TYPE_CHECKING:
     from planc.analysis.project_loader import SourceTree
@@ -42,7 +41,7 @@ def parameters_read(root: Path, file: SourceTree, references: Iterable[str]) -> 
     for module in modules:
         for source in sources(module):
             try:
-                tree = syntax_tree(source.read_bytes())
+                tree = ast.parse(source.read_bytes())
             except OSError, ValueError, SyntaxError, RecursionError:
                 return None
             if (keys := _keys(tree)) is None:

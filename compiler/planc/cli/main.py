@@ -97,9 +97,6 @@ def _tune_startup(verb: str) -> None:
     # The language server and forwarded connections must respond without long pauses.
     if verb not in ("lsp", "up"):
         startup_tuning.postpone_collections()
-    # Checking an unchanged plan that is named never imports `dataclasses`.
-    if verb in VERBS and not (verb == "check" and sys.argv[-1].endswith(".plan")):
-        startup_tuning.defer_dataclass_methods()
 
 
 def _starts_one_session(arguments: list[str]) -> bool:

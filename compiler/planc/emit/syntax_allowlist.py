@@ -13,7 +13,6 @@ from collections.abc import Iterable, Iterator
 from planc.emit.expression_lowering import RENAMED
 from planc.vocabulary import FAULTS, FUNCTIONS
 from planc.vocabulary.functions import SCHEMA_FILE
-from planc_host.python_syntax import syntax_tree
 from planc_vocabulary.measures import MEASURES
 
 NODES = frozenset(
@@ -93,7 +92,7 @@ class ForbiddenSyntax(Exception):
 
 def require_allowed(text: str, bound: Iterable[str] = ()) -> None:
     """Raise an error if the module contains anything that is not on the allowlist."""
-    nodes = list(ast.walk(syntax_tree(text)))
+    nodes = list(ast.walk(ast.parse(text)))
     annotations = set(map(id, _annotations(nodes)))
     called = {id(node.func) for node in nodes if isinstance(node, ast.Call)}
     known = _bound_names(nodes).union(bound)

@@ -11,7 +11,6 @@ from pathlib import Path
 
 from planc.diagnostics import did_you_mean
 from planc_host.program_lookup import driver_extras, find_module, import_advice, install_module
-from planc_host.python_syntax import syntax_tree
 
 _DYNAMIC_MARKERS = ("import *", "__getattr__", "globals()", "sys.modules", "setattr(", "exec(")
 """A module that contains one of these can define names that its source does not show."""
@@ -51,7 +50,7 @@ class PythonReferenceChecker:
             return None
         try:
             text = file.read_text("utf-8")
-            tree = syntax_tree(text)
+            tree = ast.parse(text)
         except SyntaxError as error:
             where = f"{self._display(file)}:{error.lineno}"
             return UnresolvedReference(
@@ -70,7 +69,7 @@ class PythonReferenceChecker:
         seen.add(file)
         try:
             text = file.read_text("utf-8")
-            tree = syntax_tree(text)
+            tree = ast.parse(text)
         except OSError, ValueError, SyntaxError, RecursionError:
             return None
         if "sys.path" in text or "importorskip" in text:

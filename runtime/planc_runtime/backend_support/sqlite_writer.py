@@ -11,7 +11,6 @@ import os
 import sqlite3
 import sys
 
-_CLONE_NEWUSER = 0x10000000
 _SETTINGS = (
     "foreign_keys = off",
     "ignore_check_constraints = on",
@@ -47,9 +46,9 @@ def _change_root() -> None:
     try:
         os.chroot(".")
     except PermissionError:
-        import ctypes
-
-        ctypes.CDLL(None).unshare(_CLONE_NEWUSER)
+        if sys.platform != "linux":
+            raise
+        os.unshare(os.CLONE_NEWUSER)
         os.chroot(".")
 
 

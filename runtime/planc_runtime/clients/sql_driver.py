@@ -52,7 +52,7 @@ _INCOMPLETE_ROLLBACK = 1196
 _SQLITE_INVALID_QUERY = "SQLITE_ERROR"
 """The code of an invalid query, for which `sqlite3` does not raise ProgrammingError."""
 _LEGACY_AUTOCOMMIT = -1
-"""`autocommit` of `sqlite3` since Python 3.12. Set to True, it makes `rollback()` do nothing."""
+"""The default `autocommit` of `sqlite3`. Set to True, it makes `rollback()` do nothing."""
 _MAX_MESSAGE = 200
 _SIZE_OF_NUMBER = 16
 TOO_LARGE = "too large"

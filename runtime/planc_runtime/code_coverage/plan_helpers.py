@@ -13,7 +13,6 @@ import warnings
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from planc_host.python_syntax import syntax_tree
 from planc_runtime.code_coverage.source_tree import SourceTree
 
 _REFERENCE = re.compile(
@@ -88,7 +87,7 @@ def _imported(source: bytes, path: str) -> Iterator[str]:
     try:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")
-            nodes = ast.walk(syntax_tree(source))
+            nodes = ast.walk(ast.parse(source))
     except SyntaxError, ValueError, RecursionError:
         return
     for node in nodes:

@@ -13,8 +13,7 @@ from enum import Enum, auto
 from types import CodeType, ModuleType
 from typing import Any
 
-_IGNORED = frozenset({"PRECALL", "KW_NAMES", "EXTENDED_ARG"})
-_LAST_OF_BLOCK = ("JUMP_FORWARD", "JUMP_BACKWARD", "RETURN_VALUE", "RETURN_CONST", "RERAISE")
+_LAST_OF_BLOCK = ("JUMP_FORWARD", "JUMP_BACKWARD", "RETURN_VALUE", "RERAISE")
 
 
 class Form(Enum):
@@ -59,13 +58,11 @@ def terms_in(code: CodeType, names: Mapping[str, Any]) -> Iterator[Term]:
             stack = _resized(stack, _effect(each))
         elif each.opname.startswith(("POP_", "STORE_")):
             stack = _resized(stack, _effect(each))
-        elif each.opname not in _IGNORED and (term := _evaluate(each, stack, names)):
+        elif each.opname != "EXTENDED_ARG" and (term := _evaluate(each, stack, names)):
             yield term
 
 
 def _effect(instruction: dis.Instruction, jump: bool = False) -> int:
-    if instruction.opname == "CALL":  # Python 3.11 attributes the arguments to PRECALL.
-        return -1 - int(instruction.argval)
     return dis.stack_effect(instruction.opcode, instruction.arg, jump=jump)
 
 
@@ -80,7 +77,7 @@ def _evaluate(each: dis.Instruction, stack: list[Term], names: Mapping[str, Any]
         term = Term(Form.KNOWN, value=each.argval)
     elif each.opname in ("LOAD_GLOBAL", "LOAD_DEREF") and each.argval in names:
         term, padding = Term(Form.KNOWN, value=names[each.argval]), effect - 1
-    elif each.opname in ("LOAD_ATTR", "LOAD_METHOD") and stack:
+    elif each.opname == "LOAD_ATTR" and stack:
         term, padding = _attribute(stack.pop(), each.argval), effect
     elif each.opname == "PUSH_NULL":
         term = Term(Form.PADDING)

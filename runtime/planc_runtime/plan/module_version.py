@@ -5,7 +5,6 @@ from __future__ import annotations
 import ast
 from pathlib import Path
 
-from planc_host.python_syntax import syntax_tree
 from planc_vocabulary.format_versions import MODULE, OutdatedModule, require_known
 from planc_vocabulary.module_header import generated_from
 
@@ -24,7 +23,7 @@ def require_current(module: str, source: str, version: int | None) -> None:
 def require_current_text(module: Path) -> None:
     """Do the same check without an import, which may fail before it reaches `planc.plan`."""
     try:
-        tree = syntax_tree(module.read_bytes())
+        tree = ast.parse(module.read_bytes())
     except OSError, SyntaxError, ValueError:
         return
     for node in ast.walk(tree):

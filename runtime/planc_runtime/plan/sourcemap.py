@@ -24,7 +24,6 @@ from functools import lru_cache
 from pathlib import Path
 
 from planc_host import bundled_libraries
-from planc_host.python_syntax import syntax_tree
 from planc_runtime.plan.location import SourceLocation
 from planc_vocabulary import source_marks
 from planc_vocabulary.module_header import source_in
@@ -192,7 +191,7 @@ def module_map(file: str) -> ModuleMap:
     """Read a module's source map. It is empty if the source is unreadable."""
     source = "".join(linecache.getlines(file))
     try:
-        tree = syntax_tree(source)
+        tree = ast.parse(source)
         tokens = list(tokenize.generate_tokens(io.StringIO(source).readline))
     except SyntaxError, ValueError, tokenize.TokenError:
         return ModuleMap()

@@ -57,7 +57,7 @@ def _fork(network: int | None, work: Callable[[], Any]) -> tuple[int, int]:
     try:
         os.close(reading)
         if network is not None:
-            namespaces.enter(network, namespaces.NEWNET)
+            namespaces.enter(network, os.CLONE_NEWNET)
         os.write(writing, json.dumps(work()).encode())
         status = 0
     except BaseException:

@@ -56,7 +56,7 @@ def add_neighbour(host, number, bridge=None):
 
 
 def main():
-    namespaces.unshare(namespaces.NEWNET)
+    namespaces.unshare(os.CLONE_NEWNET)
     namespaces.private_mounts()
     host = Interfaces()
     host.up(LOOPBACK)

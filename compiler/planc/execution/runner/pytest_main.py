@@ -7,7 +7,7 @@ from __future__ import annotations
 import gc
 import sys
 
-from planc_host.startup_tuning import defer_dataclass_methods, postpone_collections
+from planc_host.startup_tuning import postpone_collections
 
 
 def pytest_unconfigure() -> None:
@@ -17,7 +17,6 @@ def pytest_unconfigure() -> None:
 
 def main() -> None:
     postpone_collections()
-    defer_dataclass_methods()
     import pytest
 
     pytest.hookimpl(tryfirst=True)(pytest_unconfigure)

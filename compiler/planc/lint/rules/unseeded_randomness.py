@@ -20,7 +20,6 @@ from planc import model as m
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.source import Span
-from planc_host.python_syntax import syntax_tree
 
 MAX_MODULE_BYTES = 1024 * 1024
 """The size in bytes of the largest module that is parsed."""
@@ -100,7 +99,7 @@ def _unseeded_calls(path: Path) -> tuple[tuple[int, str], ...]:
     try:
         if path.stat().st_size > MAX_MODULE_BYTES:
             return ()
-        tree = syntax_tree(path.read_bytes())
+        tree = ast.parse(path.read_bytes())
     except OSError, SyntaxError, ValueError, RecursionError, MemoryError:
         return ()
     names = _imported(tree)

@@ -17,7 +17,6 @@ from planc_formats.optional.compose.host_access import bound_directory
 from planc_formats.optional.compose.inputs import Input, service_inputs
 from planc_formats.optional.compose.loader import Selection, load_stack
 from planc_formats.optional.compose.stack import Stack
-from planc_host.python_syntax import syntax_tree
 from planc_vocabulary.compose_files import HOST_ACCESSES
 
 CONTEXT, MOUNT = "build context", "mount"
@@ -41,7 +40,7 @@ def read_inputs(root: Path, modules: Iterable[Path]) -> PlanInputs:
             continue
         found.modules.append(module)
         found.texts.append(text := module.read_text(encoding="utf-8"))
-        for name, call in _calls(syntax_tree(text)):
+        for name, call in _calls(ast.parse(text)):
             if name == "library":
                 waiting.append(module.parent / _argument(call, 0, "path"))
             elif name == "compose":

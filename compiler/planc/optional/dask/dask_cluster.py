@@ -115,9 +115,7 @@ def pack(root: Path, files: Iterable[Path]) -> bytes:
 
 def unpack(packed: bytes, root: Path) -> None:
     with tarfile.open(fileobj=io.BytesIO(packed)) as archive:
-        # This equals `filter="data"`, which exists only from Python 3.11.4.
-        archive.extraction_filter = getattr(tarfile, "data_filter", None)
-        archive.extractall(root)
+        archive.extractall(root, filter="data")
 
 
 # --- on a worker --------------------------------------------------------------------------------

@@ -27,7 +27,6 @@ from planc.syntax import parse
 from planc.syntax.traversal import walk
 from planc.tools.diff.setting_files import holds_settings, settings_digest
 from planc.tools.diff.stack_files import InputFilter, input_files
-from planc_host.python_syntax import syntax_tree
 
 SUFFIX = ".py"
 _PYTHON_REFERENCE = re.compile(rb'"([A-Za-z_][\w.]*):[\w.]+"')
@@ -319,7 +318,7 @@ def parse_python(source: bytes | str) -> ast.Module | None:
     """Return the syntax tree of Python source, or None if it does not parse."""
     try:
         with warnings.catch_warnings(action="ignore"):
-            return syntax_tree(source)
+            return ast.parse(source)
     except SyntaxError, ValueError, RecursionError, MemoryError:
         return None
 

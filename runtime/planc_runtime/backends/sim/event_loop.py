@@ -101,10 +101,7 @@ class SimLoop(
         """Run due callbacks and advance virtual time until the loop is stopped."""
         due, timers, kernel, modules = self._due, self._timers, self.kernel, self.modules
         spins, until_sample = 0, STRIDE
-        # Python 3.11 optimizes a function that is called once only if its loop has no condition.
-        while True:
-            if self._stopping:
-                return
+        while not self._stopping:
             if due:
                 handle = due.popleft()
                 spins += 1
@@ -228,8 +225,7 @@ class SimLoop(
     def _failed(self, handle: Callback, error: BaseException) -> None:
         """Handle a callback's exception: a node's exit, the user's Ctrl-C, or an error to log."""
         process = handle.process
-        if isinstance(error, (ProcessGone, asyncio.CancelledError)):
-            # Python 3.11's streams let CancelledError escape from a done-callback.
+        if isinstance(error, ProcessGone):
             return
         if isinstance(error, KeyboardInterrupt) or not process.is_node:
             if isinstance(error, (KeyboardInterrupt, SystemExit)):

@@ -28,9 +28,6 @@ else:
 
 T = TypeVar("T")
 
-_EAGER = getattr(asyncio, "eager_task_factory", None)
-"""Available since Python 3.12. Its tasks are created here so that they are ordered, too."""
-
 
 class TaskMixin(_Base):
     """The task methods of SimLoop."""
@@ -59,7 +56,8 @@ class TaskMixin(_Base):
         label = f"Task-{self._task_number}" if name is None else str(name)
         process = (PROCESS.get() if context is None else context.get(PROCESS)) or self.controller
         if self._factories and (factory := self._factories.get(process)) is not None:
-            if factory is not _EAGER:
+            # Eager tasks are created here, so that they are ordered too.
+            if factory is not asyncio.eager_task_factory:
                 return self._create_with_factory(factory, process, coro, label, context, options)
             options.setdefault("eager_start", True)
         return new_task(process, coro, loop=self, name=label, context=context, **options)

@@ -12,8 +12,6 @@ import ast
 from collections.abc import Iterable, Iterator
 from typing import Any, TypeVar
 
-from planc_host.python_syntax import syntax_tree
-
 T = TypeVar("T")
 
 
@@ -187,7 +185,7 @@ _TYPING_CALLS = frozenset({"isinstance", "issubclass", "cast", "TypeVar", "NewTy
 
 def compile_ordered(source: bytes | str, path: str) -> Any:
     """Compile a module so that the sets it creates are ordered. Line numbers are preserved."""
-    tree = syntax_tree(source, path)
+    tree = ast.parse(source, path)
     nodes = list(ast.walk(tree))
     if any(isinstance(node, _SET_DISPLAYS) or _names_a_set(node) for node in nodes):
         tree = ast.fix_missing_locations(_Ordering(_bound_names(nodes)).visit(tree))

@@ -11,7 +11,6 @@ from __future__ import annotations
 import asyncio
 import errno
 import socket
-import sys
 from asyncio.transports import _FlowControlMixin
 from collections import deque
 from collections.abc import Callable
@@ -33,8 +32,6 @@ if TYPE_CHECKING:
 WINDOW = 262_144
 """Bytes that the two kernels hold for one direction of a connection."""
 _HEADERS = 66
-_COUNTS_TRANSPORTS = sys.version_info >= (3, 13)
-"""Since Python 3.13, a server tracks its transports instead of only counting them."""
 
 
 class StreamTransport(_FlowControlMixin):
@@ -100,7 +97,7 @@ class StreamTransport(_FlowControlMixin):
         self.set_protocol(protocol)
         self.context, self._server = context, server
         if server is not None:
-            server._attach(*self._counted())
+            server._attach(self)
         if self._lost:
             self.process.loop.call_soon(self._connection_lost, self._close_error, context=context)
         self.resume_reading()
@@ -437,14 +434,8 @@ class StreamTransport(_FlowControlMixin):
             self._protocol.connection_lost(error)
         finally:
             if self._server is not None:
-                self._server._detach(*self._counted())
+                self._server._detach(self)
                 self._server = None
-
-    def _counted(self) -> tuple[StreamTransport, ...]:
-        """Return the arguments of asyncio's `Server._attach` and `_detach` for this Python
-        version.
-        """
-        return (self,) if _COUNTS_TRANSPORTS else ()
 
     def set_protocol(self, protocol: asyncio.BaseProtocol) -> None:
         self._protocol = protocol

@@ -7,8 +7,6 @@ import linecache
 from functools import lru_cache
 from types import CodeType
 
-from planc_host.python_syntax import syntax_tree
-
 
 def syntax_of(body: CodeType) -> ast.AsyncFunctionDef | None:
     """Return the definition of a scenario's function, or None if its source is not available."""
@@ -17,7 +15,7 @@ def syntax_of(body: CodeType) -> ast.AsyncFunctionDef | None:
 
 @lru_cache(maxsize=1)
 def _functions(source: str) -> dict[str, ast.AsyncFunctionDef]:
-    return {e.name: e for e in syntax_tree(source).body if isinstance(e, ast.AsyncFunctionDef)}
+    return {e.name: e for e in ast.parse(source).body if isinstance(e, ast.AsyncFunctionDef)}
 
 
 def is_invariant(statement: ast.stmt) -> bool:

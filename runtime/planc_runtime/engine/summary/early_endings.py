@@ -244,6 +244,6 @@ def _body_location(error: BaseException, declaration: ScenarioDeclaration) -> So
     for frame, line in traceback.walk_tb(error.__traceback__):
         if frame.f_code is code:
             return SourceLocation(code.co_filename, line)
-    # Before Python 3.11.4, a timeout has the cancellation as its context rather than its cause.
+    # An error that was raised `from None` has only a context.
     cause = error.__cause__ or error.__context__
     return None if cause is None else _body_location(cause, declaration)

@@ -59,7 +59,7 @@ _ANSWER_SECONDS = 3.0
 _BOOTSTRAP_CODE = (
     "import json, sys; sys.path[:] = json.loads(sys.argv.pop(1));"
     "from planc_host import startup_tuning as tuning;"
-    "tuning.postpone_collections(); tuning.defer_dataclass_methods();"
+    "tuning.postpone_collections();"
     "from planc_runtime.engine.usercode.python_process import main; "
     "tuning.resume_collections(); main()"
 )

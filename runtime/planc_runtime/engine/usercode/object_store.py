@@ -57,7 +57,7 @@ class ObjectStore:
             case NodeSnapshot():
                 return node_ref, (thing.machine,)
         if serialization.is_data(thing):
-            return serialization.reduce_data(thing)
+            return NotImplemented
         if (reduction := serialization.reduce_to_builtin(thing)) is not None:
             return reduction
         self._objects.append(thing)

@@ -251,7 +251,7 @@ class PythonProcessClient(asyncio.Protocol):
         if issubclass(type(obj), HasSnapshot):
             return serialization.identity, (obj.seen(),)
         if serialization.is_data(obj):
-            return serialization.reduce_data(obj)
+            return NotImplemented
         if (reduction := serialization.reduce_to_builtin(obj)) is not None:
             return reduction
         raise pickle.PicklingError(f"a {type(obj).__name__} is not plain data")

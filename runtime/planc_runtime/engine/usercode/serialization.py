@@ -9,7 +9,6 @@ from __future__ import annotations
 import io
 import pickle
 from collections.abc import Callable, Mapping, Set
-from enum import Enum
 from types import FunctionType
 from typing import Any
 
@@ -31,7 +30,6 @@ _DATA_CLASSES = frozenset(
         ("decimal", "Decimal"),
         ("fractions", "Fraction"),
         ("pathlib", "PosixPath"),
-        ("pathlib._local", "PosixPath"),
         ("uuid", "UUID"),
         ("uuid", "SafeUUID"),
     }
@@ -86,14 +84,6 @@ def is_data(thing: Any) -> bool:
     """Return whether the other process can reconstruct this object or import this class."""
     definition = thing if isinstance(thing, type | FunctionType) else type(thing)
     return _is_known(definition.__module__, definition.__qualname__)
-
-
-def reduce_data(thing: Any) -> Any:
-    """Return pickle's default reduction, except for enum members.
-
-    Python 3.11.2, which Debian 12 ships, pickles them through `getattr`, which is not allowed here.
-    """
-    return (type(thing), (thing.value,)) if isinstance(thing, Enum) else NotImplemented
 
 
 def identity(thing: Any) -> Any:

@@ -103,7 +103,7 @@ async def context_credentials(context: str) -> Credentials:
             tls.load_cert_chain(loaded.cert_file, loaded.key_file)
     except Exception as error:
         raise unusable(error) from None
-    # Python 3.13 rejects the certificate authorities of many clusters, which kubectl accepts.
+    # Python rejects the certificate authorities of many clusters, which kubectl accepts.
     tls.verify_flags &= ~ssl.VERIFY_X509_STRICT
     if not loaded.verify_ssl:
         tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE

@@ -1,14 +1,8 @@
 """Eager tasks and custom task factories in simulated programs."""
 
 import asyncio
-import sys
-
-import pytest
-
-eager = pytest.mark.skipif(sys.version_info < (3, 12), reason="eager tasks came with Python 3.12")
 
 
-@eager
 def test_eager_tasks_begin_where_they_are_made(stage):
     async def scenario():
         loop, order = asyncio.get_running_loop(), []

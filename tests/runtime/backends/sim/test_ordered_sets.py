@@ -8,6 +8,7 @@ import pickle
 from collections.abc import Callable
 from typing import Any
 
+import annotationlib
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -144,9 +145,7 @@ def test_types_stay_what_they_are() -> None:
         "def function(x: frozenset[int]) -> set: return set(x)\n"
     )
     assert all(found["checks"])
-    # Since Python 3.14, a module's annotations are evaluated lazily.
-    hints = found["__annotate__"](1) if "__annotate__" in found else found["__annotations__"]
-    assert hints["hint"] == set[str]
+    assert found["__annotate__"](annotationlib.Format.VALUE)["hint"] == set[str]
     assert found["function"].__annotations__["return"] is set
 
 

@@ -37,12 +37,7 @@ def there_and_back(thing: Any, store: ObjectStore) -> Any:
     return serialization.unpack(serialization.pack(thing, store.reduce), {})
 
 
-def test_members_of_enumerations_are_data_on_each_python(monkeypatch: pytest.MonkeyPatch) -> None:
-    def as_in_3_11_2(member: enum.Enum, protocol: int) -> Any:
-        return getattr, (type(member), member.name)
-
-    monkeypatch.setattr(enum.Enum, "__reduce_ex__", as_in_3_11_2)
-    monkeypatch.setattr(NodeState, "__reduce_ex__", as_in_3_11_2)
+def test_members_of_enumerations_are_data() -> None:
     assert there_and_back(NodeState.RUNNING, ObjectStore()) is NodeState.RUNNING
 
 

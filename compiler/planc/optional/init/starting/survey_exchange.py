@@ -50,9 +50,6 @@ class _Pickler(pickle.Pickler):
     def reducer_override(self, value: Any) -> Any:
         if isinstance(value, Path):
             return Path, (str(session_path(value)),)
-        if isinstance(value, enum.Enum):
-            # Some releases of Python 3.11 pickle a member as a call of getattr, which is not data.
-            return type(value), (value.value,)
         return NotImplemented
 
 

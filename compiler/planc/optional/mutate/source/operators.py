@@ -14,8 +14,6 @@ from dataclasses import dataclass
 from itertools import pairwise
 from random import Random
 
-from planc_host.python_syntax import syntax_tree
-
 _OPERATORS: dict[type[ast.AST], tuple[str, str]] = {
     ast.Lt: ("<", "<="),
     ast.LtE: ("<=", "<"),
@@ -66,7 +64,7 @@ def generate_mutants(path: str, source: bytes, ran: Container[int]) -> list[Muta
     """Return all mutants of the executed lines, or none if the file does not parse."""
     try:
         _, lines = _in_utf8(source)
-        tree = syntax_tree(source)
+        tree = ast.parse(source)
     except SyntaxError, ValueError, RecursionError:
         return []
     found = []
@@ -92,7 +90,7 @@ def _in_utf8(source: bytes) -> tuple[str, list[bytes]]:
 
 def _mutable_nodes(node: ast.AST, statement: int) -> Iterator[tuple[int, ast.AST]]:
     """Yield the nodes that are worth mutating, each with the first line of its statement."""
-    # Before Python 3.12, the columns inside an f-string are unreliable.
+    # An f-string mostly builds a message, whose mutants would survive without showing a gap.
     if isinstance(node, ast.JoinedStr) or (isinstance(node, ast.Expr) and _is_logging(node.value)):
         return
     if isinstance(node, ast.stmt):

@@ -173,11 +173,11 @@ def literal_text(node: object) -> str:
 def is_inert(node: ast.AST) -> bool:
     """Return whether a statement does nothing when it runs, like a docstring."""
     match node:
-        case ast.Pass() | ast.Expr(value=ast.Constant()):
+        case ast.Pass() | ast.Expr(value=ast.Constant()) | ast.TypeAlias():
             return True
         case ast.If(test=ast.Name(id=name) | ast.Attribute(attr=name), orelse=[]):
             return name == "TYPE_CHECKING"
-    return type(node).__name__ == "TypeAlias"
+    return False
 
 
 def is_main(statement: ast.stmt) -> bool:

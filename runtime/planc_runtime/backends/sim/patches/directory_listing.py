@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import glob
 import os
 from collections.abc import Iterator
 from pathlib import Path
-from types import BuiltinFunctionType
 from typing import Any
 
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
@@ -20,12 +18,6 @@ _scandir = os.scandir
 def apply(patches: Patches) -> None:
     patches.function(os, "listdir", per_process(os.listdir, _names, nodes_only=True))
     patches.function(os, "scandir", per_process(os.scandir, Listing, nodes_only=True))
-    # On Python 3.13, pathlib's globber holds its own references to these functions.
-    searcher: type = getattr(glob, "_StringGlobber", object)
-    for name in ("lstat", "scandir"):
-        original = getattr(vars(searcher).get(name), "__func__", None)
-        if isinstance(original, BuiltinFunctionType):
-            patches.held(searcher, name, getattr(os, name))
 
 
 def _names(process: Process, path: Any = None) -> list[Any]:

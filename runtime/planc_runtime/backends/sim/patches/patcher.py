@@ -45,9 +45,8 @@ class Patches:
         self._undo.callback(delattr, type_, name)
 
     def held(self, type_: type, name: str, value: Callable[..., Any]) -> None:
-        """Replace a function that a class stores as an attribute, if this Python version has it."""
-        if name in vars(type_):
-            self.set(type_, name, staticmethod(value))
+        """Replace a function that a class stores as an attribute."""
+        self.set(type_, name, staticmethod(value))
 
     def function(self, module: Any, name: str, value: Callable[..., Any]) -> None:
         """Replace a function, also in modules that did `from module import name`."""

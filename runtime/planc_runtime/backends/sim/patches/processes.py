@@ -40,7 +40,7 @@ def apply(patches: Patches) -> None:
         (os, "fork", unsupported_function("fork", _CHILDREN)),
         (os, "getloadavg", lambda process: (0.0, 0.0, 0.0)),
         (os, "times", _times),
-        (os, "_clearenv", lambda process: None),  # `os.environ.clear()`, since Python 3.15
+        (os, "_clearenv", lambda process: None),  # `os.environ.clear()`
         (os, "putenv", _ignore_putenv),
         (os, "unsetenv", _ignore_putenv),
         (os, "posix_spawn", unsupported_function("start a subprocess", _CHILDREN)),

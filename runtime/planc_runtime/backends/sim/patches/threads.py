@@ -26,8 +26,7 @@ def apply(patches: Patches) -> None:
     ):
         real = getattr(module, name)
         patches.function(module, name, per_process(real, simulated, nodes_only=True))
-    if isinstance(module.Lock, type):  # since Python 3.13
-        patches.set(module, "Lock", Lock)
+    patches.set(module, "Lock", Lock)
     # The C implementation would block without letting another simulated thread run.
     patches.set(queue, "SimpleQueue", vars(queue)["_PySimpleQueue"])
     for name, method in (("start", _start), ("join", _join), ("is_alive", _is_alive)):

@@ -85,7 +85,7 @@ def _execute(
             groups = next(line.split()[1:] for line in file if line.startswith("Groups:"))
         folder = os.readlink(f"/proc/{pid}/cwd")
         root = os.open(f"/proc/{pid}/root", os.O_PATH)
-        namespaces.enter(os.open(f"/proc/{pid}/ns/mnt", os.O_RDONLY), namespaces.NEWNS)
+        namespaces.enter(os.open(f"/proc/{pid}/ns/mnt", os.O_RDONLY), os.CLONE_NEWNS)
         os.fchdir(root)
         os.chroot(".")
         enter_host(host)

@@ -6,26 +6,27 @@ USERS and NETWORK are the /proc paths of the user and network namespaces. To sta
 script does not import the package.
 """
 
-import ctypes
 import os
 import sys
 
-NEWNET = 0x4000_0000
-NEWUSER = 0x1000_0000
 _FLAGS = os.O_RDONLY | os.O_CLOEXEC
 
 
 def main() -> None:
     users, network, *program = sys.argv[1:]
-    libc = ctypes.CDLL(None, use_errno=True)
     # Open both first, because the owning process is not accessible from inside the user namespace.
-    spaces = [(os.open(users, _FLAGS), NEWUSER), (os.open(network, _FLAGS), NEWNET)]
+    spaces = [
+        (os.open(users, _FLAGS), os.CLONE_NEWUSER),
+        (os.open(network, _FLAGS), os.CLONE_NEWNET),
+    ]
     if os.path.sameopenfile(spaces[0][0], os.open("/proc/self/ns/user", _FLAGS)):
         # Root created the network without a user namespace, and a process cannot re-enter its own.
         del spaces[0]
     for descriptor, kind in spaces:
-        if libc.setns(descriptor, kind) != 0:
-            sys.exit(f"cannot enter the test network: {os.strerror(ctypes.get_errno())}")
+        try:
+            os.setns(descriptor, kind)
+        except OSError as error:
+            sys.exit(f"cannot enter the test network: {error.strerror}")
     try:
         os.execvp(program[0], program)
     except OSError as error:

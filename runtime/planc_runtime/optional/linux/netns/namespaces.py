@@ -1,6 +1,6 @@
 """Wrappers of the system calls that create and enter Linux network, user and mount namespaces.
 
-The standard library of Python 3.11 lacks them. The network agent on Kubernetes gets this file
+Their errors name the call that failed. The network agent on Kubernetes gets this file
 without its package, so it imports nothing of planc.
 
 Only descriptors keep a namespace alive. There is no entry in /run/netns and no helper process to
@@ -14,13 +14,6 @@ import ctypes
 import os
 import socket
 from collections.abc import Iterator
-
-NEWNS = 0x0002_0000
-NEWUSER = 0x1000_0000
-NEWNET = 0x4000_0000
-NEWPID = 0x2000_0000
-NEWIPC = 0x0800_0000
-NEWUTS = 0x0400_0000
 
 _MS_BIND, _MS_REC, _MS_PRIVATE = 4096, 16384, 1 << 18
 _MS_RDONLY, _MS_REMOUNT, _MS_MOVE = 1, 32, 8192
@@ -36,12 +29,14 @@ _libc = ctypes.CDLL(None, use_errno=True)
 
 def unshare(flags: int) -> None:
     """Move this process into new namespaces of the given kinds."""
-    _check(_libc.unshare(flags), "unshare")
+    with _named("unshare"):
+        os.unshare(flags)
 
 
 def enter(descriptor: int, kind: int = 0) -> None:
     """Move this thread into the namespace that a descriptor holds."""
-    _check(_libc.setns(descriptor, kind), "setns")
+    with _named("setns"):
+        os.setns(descriptor, kind)
 
 
 def join(pid: int, *kinds: str) -> None:
@@ -67,11 +62,11 @@ def inside(descriptor: int) -> Iterator[None]:
     """Run a block in another network namespace. The block must not await anything."""
     original = own_network()
     try:
-        enter(descriptor, NEWNET)
+        enter(descriptor, os.CLONE_NEWNET)
         try:
             yield
         finally:
-            enter(original, NEWNET)
+            enter(original, os.CLONE_NEWNET)
     finally:
         os.close(original)
 
@@ -80,11 +75,11 @@ def new_network() -> int:
     """Create an empty network namespace and return its descriptor."""
     original = own_network()
     try:
-        unshare(NEWNET)
+        unshare(os.CLONE_NEWNET)
         try:
             return own_network()
         finally:
-            enter(original, NEWNET)
+            enter(original, os.CLONE_NEWNET)
     finally:
         os.close(original)
 
@@ -96,7 +91,7 @@ def enter_user_namespace() -> None:
     executed afterwards have no privileges, because the uid is not 0 and no capability is inherited.
     """
     uid, gid = os.geteuid(), os.getegid()
-    unshare(NEWUSER)
+    unshare(os.CLONE_NEWUSER)
     _write("/proc/self/setgroups", "deny")
     _write("/proc/self/uid_map", f"{uid} {uid} 1")
     _write("/proc/self/gid_map", f"{gid} {gid} 1")
@@ -104,13 +99,13 @@ def enter_user_namespace() -> None:
 
 def private_mounts() -> None:
     """Move this process into a mount namespace whose mounts do not propagate."""
-    unshare(NEWNS)
+    unshare(os.CLONE_NEWNS)
     _check(_libc.mount(None, b"/", None, ctypes.c_ulong(_MS_REC | _MS_PRIVATE), None), "mount /")
 
 
 def set_hostname(name: str) -> None:
     """Give this process and its descendants their own host name."""
-    unshare(NEWUTS)
+    unshare(os.CLONE_NEWUTS)
     socket.sethostname(name)
 
 
@@ -167,6 +162,15 @@ def has_capability(number: int) -> bool:
 def _write(path: str, text: str) -> None:
     with open(path, "w") as file:
         file.write(text)
+
+
+@contextlib.contextmanager
+def _named(operation: str) -> Iterator[None]:
+    try:
+        yield
+    except OSError as error:
+        error.filename = operation
+        raise
 
 
 def _check(result: int, operation: str) -> None:

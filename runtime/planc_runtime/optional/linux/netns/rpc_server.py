@@ -48,7 +48,7 @@ def enter_namespaces(mode: str) -> None:
     """Move this process, which must be single-threaded, into the namespaces of the bridge."""
     if mode == USERNS:
         namespaces.enter_user_namespace()
-    namespaces.unshare(namespaces.NEWNET)
+    namespaces.unshare(os.CLONE_NEWNET)
     namespaces.private_mounts()
 
 
@@ -128,7 +128,7 @@ class NetnsServer:
         host. In a sandbox, a child process returns instead.
         """
         host = self._bridge.hosts[name]
-        namespaces.enter(host.network, namespaces.NEWNET)
+        namespaces.enter(host.network, os.CLONE_NEWNET)
         namespaces.set_hostname(name)
         if sandbox and self.sandbox is not None:
             from planc_runtime.optional.linux.netns import sandbox_holder

@@ -62,7 +62,7 @@ def _pid_namespace_gap() -> str:
         code = errno.EINTR
         try:
             namespaces.private_mounts()
-            namespaces.unshare(namespaces.NEWPID)
+            namespaces.unshare(os.CLONE_NEWPID)
             if first := os.fork():
                 os._exit(libc.shell_status(os.waitpid(first, 0)[1]))
             namespaces.mount_proc()
@@ -98,7 +98,7 @@ def _hold(
         libc.close_all_but(creator, reply)
         namespaces.private_mounts()
         if hides_processes:
-            namespaces.unshare(namespaces.NEWPID)
+            namespaces.unshare(os.CLONE_NEWPID)
         if os.fork():
             os._exit(0)
         outer_pid = os.readlink("/proc/self")

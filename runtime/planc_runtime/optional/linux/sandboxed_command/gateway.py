@@ -9,6 +9,7 @@ connect from this process, which stays in the host's network.
 from __future__ import annotations
 
 import ipaddress
+import os
 import socket
 import threading
 from collections.abc import Callable
@@ -83,7 +84,7 @@ class Gateway:
         is_inside = address.is_loopback or address.version == 6
 
         def create() -> socket.socket:
-            namespaces.enter(self.network if is_inside else self._outside, namespaces.NEWNET)
+            namespaces.enter(self.network if is_inside else self._outside, os.CLONE_NEWNET)
             if not (address.is_loopback or address.is_unspecified):
                 with closing(Interfaces()) as interfaces, suppress(FileExistsError):
                     interfaces.set_local(endpoint[0], is_local=True)
@@ -106,9 +107,9 @@ def _in_thread[T](work: Callable[[], T]) -> T:
 
 
 def _create_networks() -> tuple[int, int]:
-    namespaces.unshare(namespaces.NEWNET)
+    namespaces.unshare(os.CLONE_NEWNET)
     network, inner = namespaces.own_network(), Interfaces()
-    namespaces.unshare(namespaces.NEWNET)
+    namespaces.unshare(os.CLONE_NEWNET)
     with closing(inner), closing(Interfaces()) as outer:
         outer.add_veth(INTERFACE, INTERFACE, _MAC, network)
         for side, address in ((outer, _GATEWAY), (inner, _COMMAND)):

@@ -146,7 +146,7 @@ def _execute(request: SandboxRequest, holder: int, network: int) -> NoReturn:
         die_with_parent()
         restore_signals()
         project = os.getcwd()
-        namespaces.enter(network, namespaces.NEWNET)
+        namespaces.enter(network, os.CLONE_NEWNET)
         sandbox_holder.enter(holder)
         # A process group reaches across PID namespaces, and `kill 0` would signal all of it.
         os.setsid()

@@ -46,8 +46,8 @@ class FileView(NamedTuple):
 
     def enter(self) -> None:
         """Move this process into the view. Raises OSError."""
-        namespaces.enter(self.ipc, namespaces.NEWIPC)
-        namespaces.enter(self.namespace, namespaces.NEWNS)
+        namespaces.enter(self.ipc, os.CLONE_NEWIPC)
+        namespaces.enter(self.namespace, os.CLONE_NEWNS)
 
 
 def create(store: str, real: str, project: str, *, redirects: bool = True) -> FileView:
@@ -74,7 +74,7 @@ def create(store: str, real: str, project: str, *, redirects: bool = True) -> Fi
 def _build_and_send(build: Callable[[], FileView], to: socket.socket) -> NoReturn:
     try:
         namespaces.private_mounts()
-        namespaces.unshare(namespaces.NEWIPC)
+        namespaces.unshare(os.CLONE_NEWIPC)
         view = build()
         socket.send_fds(to, [json.dumps(view.layers).encode()], view[:4])
     except OSError as error:
