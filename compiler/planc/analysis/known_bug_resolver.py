@@ -2,13 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TypeVar
-
 from planc import model as m
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.syntax import nodes as n
-
-_Step = TypeVar("_Step", bound=m.Item)
 
 
 def reason_of(resolver: ExpressionResolver, text: n.Text) -> str:
@@ -23,7 +19,7 @@ def reason_of(resolver: ExpressionResolver, text: n.Text) -> str:
     return " ".join(resolver.plain(text, "the reason").split())
 
 
-def with_mark[Step: m.Item](resolver: ExpressionResolver, node: n.Node, step: _Step) -> _Step:
+def with_mark[Step: m.Item](resolver: ExpressionResolver, node: n.Node, step: Step) -> Step:
     """Return a resolved statement with the `xfail` of its syntax node, if that has one."""
     mark: n.KnownBug | None = getattr(node, "xfail", None)
     if mark is None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
-from typing import TypeVar
 
 from planc import model as m
 from planc.analysis.expression_resolver import ExpressionResolver
@@ -15,7 +14,6 @@ from planc.syntax import nodes as n
 _PYTHON_REFERENCE = re.compile(
     r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)*:[A-Za-z_]\w*(\.[A-Za-z_]\w*)*", re.ASCII
 )
-Line = TypeVar("Line", bound=n.Node)
 
 
 class SettingsBlock:
@@ -32,10 +30,10 @@ class SettingsBlock:
         """Whether a line has a syntax error, so that a setting may be missing."""
         return any(isinstance(line, n.Broken) for line in self.lines)
 
-    def every(self, kind: type[Line]) -> list[Line]:
+    def every[Line: n.Node](self, kind: type[Line]) -> list[Line]:
         return [line for line in self.lines if isinstance(line, kind)]
 
-    def only(self, kind: type[Line], word: str = "") -> Line | None:
+    def only[Line: n.Node](self, kind: type[Line], word: str = "") -> Line | None:
         """Return the only line of a kind, and report duplicates. `word` is its keyword."""
         return self._once(self.every(kind), word or kind.__name__.lower())
 
@@ -65,7 +63,7 @@ class SettingsBlock:
         self.unique(found, f"`{word}` lists")
         return found
 
-    def _once(self, lines: Sequence[Line], word: str) -> Line | None:
+    def _once[Line: n.Node](self, lines: Sequence[Line], word: str) -> Line | None:
         for duplicate in lines[1:]:
             self.problems.report(
                 "duplicate-setting",

@@ -8,14 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import Any, NamedTuple, TypeVar, cast
+from typing import Any, NamedTuple, cast
 
 from planc.diagnostics.diagnostic import Diagnostic, Edit, Related
 from planc.source.file import SourceFile
 from planc.source.span import Span
 from planc.syntax.node_base import Node
-
-T = TypeVar("T")
 
 
 class Character(NamedTuple):
@@ -44,7 +42,7 @@ class StandardText:
             texts[number - 1] = text_of(line)
         self.source = SourceFile(written.path, "\n".join(texts))
 
-    def as_written(self, value: T) -> T:
+    def as_written[T](self, value: T) -> T:
         """Return a copy of a tree or of diagnostics with the positions of the written text."""
         return cast(T, self._moved(value))
 

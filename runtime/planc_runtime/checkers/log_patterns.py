@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import chain, islice
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from planc_runtime.checkers.operation_formatting import seconds
 from planc_runtime.history.log_timestamps import LogSizes
@@ -30,7 +30,6 @@ _CONTEXT_CHARS = 100
 """The number of characters of a long line that are shown before the match."""
 _MAX_KEPT = 50_000
 """The most results of a scan that stay in memory. A scan with more is repeated."""
-_Found = TypeVar("_Found")
 _ESCAPES = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]|[\x00-\x08\x0b-\x1f\x7f]")
 
 
@@ -45,7 +44,9 @@ class Log:
         default_factory=dict, init=False, repr=False, compare=False
     )
 
-    def scanned(self, scan: Callable[..., Iterator[_Found]], *options: Any) -> Iterator[_Found]:
+    def scanned[Found](
+        self, scan: Callable[..., Iterator[Found]], *options: Any
+    ) -> Iterator[Found]:
         """Yield the results of `scan(log, *options)`, which each failure of a scenario needs."""
         if (scan, options) not in self._scans:
             found = scan(self, *options)

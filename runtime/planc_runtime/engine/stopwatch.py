@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from functools import wraps
 from itertools import pairwise
-from typing import Any, ParamSpec, TypeVar
+from typing import Any
 
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.time_use import TimeUse
@@ -32,8 +32,6 @@ _PRECEDENCE = (
 """Which of several simultaneous phases gets the time. A wait keeps that of its polls, because
 quicker polls would not end it sooner."""
 _RUNNING: ContextVar[Stopwatch | None] = ContextVar("stopwatch", default=None)
-_Arguments = ParamSpec("_Arguments")
-_Result = TypeVar("_Result")
 
 
 class Stopwatch:
@@ -105,19 +103,19 @@ def spending(phase: Phase) -> Iterator[None]:
         yield
 
 
-def spends(
+def spends[**Arguments, Result](
     phase: Phase,
 ) -> Callable[
-    [Callable[_Arguments, Coroutine[Any, Any, _Result]]],
-    Callable[_Arguments, Coroutine[Any, Any, _Result]],
+    [Callable[Arguments, Coroutine[Any, Any, Result]]],
+    Callable[Arguments, Coroutine[Any, Any, Result]],
 ]:
     """Return a decorator that counts the time of an async function for a phase."""
 
     def decorate(
-        function: Callable[_Arguments, Coroutine[Any, Any, _Result]],
-    ) -> Callable[_Arguments, Coroutine[Any, Any, _Result]]:
+        function: Callable[Arguments, Coroutine[Any, Any, Result]],
+    ) -> Callable[Arguments, Coroutine[Any, Any, Result]]:
         @wraps(function)
-        async def timed(*args: _Arguments.args, **kwargs: _Arguments.kwargs) -> _Result:
+        async def timed(*args: Arguments.args, **kwargs: Arguments.kwargs) -> Result:
             with spending(phase):
                 return await function(*args, **kwargs)
 

@@ -15,7 +15,7 @@ import math
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.target_node_resolver import failing_over
@@ -72,7 +72,6 @@ _CALL_RETRY_INTERVAL = 0.1
 _LONGEST_BACKOFF = 0.5
 _PASS = Quiet(True, shows_values=True)
 
-_Claim = TypeVar("_Claim", Looked, Awaited)
 OnMiss = Callable[[Sample], None] | None
 """Gets each attempt of a call that has not ended a wait."""
 
@@ -295,7 +294,9 @@ class Conditions:
         claim = Awaited(within, look_of(last), after, dead, extension, wanted=wanted)
         return self._with_roles(claim, condition, in_time), in_time
 
-    def _with_roles(self, claim: _Claim, condition: Any, last: Sample) -> _Claim:
+    def _with_roles[Claim: (Looked, Awaited)](
+        self, claim: Claim, condition: Any, last: Sample
+    ) -> Claim:
         if last.holds:
             role = unseen_role(condition, last.roles, self.context, self.observations)
             claim = replace(claim, unseen_role=role or "")

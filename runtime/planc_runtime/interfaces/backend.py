@@ -16,7 +16,7 @@ from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, 
 from dataclasses import dataclass, field
 from pathlib import Path
 from random import Random
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar, runtime_checkable
+from typing import TYPE_CHECKING, Any, Protocol, runtime_checkable
 
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.fault_evidence import Evidence
@@ -35,7 +35,6 @@ if TYPE_CHECKING:
     from planc_runtime.interfaces.setups import SetupStep
     from planc_vocabulary.disk_outcomes import ChosenOutcome
 
-T = TypeVar("T")
 
 PROGRAM_PREFIX: contextvars.ContextVar[tuple[str, ...]] = contextvars.ContextVar(
     "planc_program_prefix", default=()
@@ -150,7 +149,7 @@ class Backend(Protocol):
 
     name: str
 
-    def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
+    def execute[T](self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
         """Create the event loop and the world, run `main(world)`, and close both on every exit
         path.
         """

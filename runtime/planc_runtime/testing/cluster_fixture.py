@@ -8,14 +8,12 @@ import asyncio
 from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.external_nodes import AttachesClusters
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.node import Launch, Node, NodeInfo, Peer, Placement
-
-T = TypeVar("T")
 
 PORTS = {"tcp": 7101, "udp": 7102}
 ENTRY = "planc_runtime.testing.echo_service:main"
@@ -66,7 +64,7 @@ class ClusterFixture:
             )  # fmt: skip
             self._launches[name] = replace(Launch(info, entry=ENTRY), **launch)
 
-    async def _for_each(
+    async def _for_each[T](
         self, names: Sequence[str], work: Callable[[str], Awaitable[T]]
     ) -> dict[str, T]:
         """Work on nodes in order, or concurrently if the world allows it, as the engine does."""
@@ -125,7 +123,7 @@ class ClusterFixture:
             return True
         return False
 
-    async def as_client(self, coroutine: Coroutine[Any, Any, T]) -> T:
+    async def as_client[T](self, coroutine: Coroutine[Any, Any, T]) -> T:
         """Run a coroutine on the client's host, which has its own links."""
         return await asyncio.create_task(coroutine, context=self._client)
 

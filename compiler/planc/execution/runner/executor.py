@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterable
 from contextlib import ExitStack, closing
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Protocol, Self, TypeVar
+from typing import TYPE_CHECKING, Protocol, Self
 
 from planc.errors import UsageError
 from planc.execution.runner.debugger_job_control import Terminal
@@ -31,9 +31,6 @@ from planc_host.platform_support import runs_natively
 if TYPE_CHECKING:
     from planc.execution.runner.run_watchdog import Cancel
     from planc_host.shared_folder import SharedFolder
-
-Item = TypeVar("Item")
-Outcome = TypeVar("Outcome")
 
 
 class RunsJobs(Protocol):
@@ -114,7 +111,9 @@ class Executor(ExitStack):
         finally:
             self._sessions.discard(session)
 
-    def map(self, work: Callable[[Item], Outcome], items: Iterable[Item]) -> list[Outcome]:
+    def map[Item, Outcome](
+        self, work: Callable[[Item], Outcome], items: Iterable[Item]
+    ) -> list[Outcome]:
         """Call a function that runs jobs, for `threads` items at a time. Raises UsageError."""
         from concurrent.futures import ThreadPoolExecutor
 

@@ -8,7 +8,6 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
-from typing import TypeVar
 
 from planc.config import CONFIG, CONFIGS, FOLDERS, Config, ConfigError, load_config
 from planc.diagnostics import Diagnostics, Severity
@@ -40,7 +39,6 @@ from planc_formats.optional.compose.stack import Stack, plan_name
 from planc_host.system_calls.paths import relative_path
 from planc_vocabulary.compose_files import HOST_ACCESSES
 
-_Result = TypeVar("_Result")
 _PLAN = "stack.plan"
 _CONFIG = """\
 # Folders, relative to this file, and the default backend of `planc run`.
@@ -149,8 +147,8 @@ def _remainder(root: Path, project: StackProject, whole: Stack) -> Stack:
 
 
 def _without_tools[Result](
-    sessions: StackSessions, project: StackProject, start: Callable[[StackObserver], _Result]
-) -> _Result:
+    sessions: StackSessions, project: StackProject, start: Callable[[StackObserver], Result]
+) -> Result:
     """Start a stack, and leave out the services that nothing needs if their exit prevents that."""
     assert project.plan is not None
     while True:

@@ -9,7 +9,7 @@ import threading
 from collections.abc import Coroutine
 from functools import partial
 from queue import SimpleQueue
-from typing import Any, TypeVar
+from typing import Any
 
 from planc.optional.live.failed_connects import failed_connects
 from planc.optional.live.loopback_port import LoopbackPort
@@ -17,7 +17,6 @@ from planc_host.system_calls.resources import allow_many_descriptors
 from planc_runtime.optional.remote.protocol import Message
 from planc_runtime.optional.remote.tunnel import Contact, HeldNode, Tunnel
 
-T = TypeVar("T")
 _REFUSAL_POLL = 0.1
 
 
@@ -65,7 +64,7 @@ class Channel:
         self._thread.join()
         self._loop.close()
 
-    def _call(self, work: Coroutine[Any, Any, T]) -> T:
+    def _call[T](self, work: Coroutine[Any, Any, T]) -> T:
         return asyncio.run_coroutine_threadsafe(work, self._loop).result()
 
     def _send_after_traffic(self, kind: str, fields: dict[str, object]) -> None:

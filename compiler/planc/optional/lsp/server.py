@@ -10,7 +10,7 @@ import functools
 import logging
 import os
 from collections.abc import Callable, Iterable
-from typing import Any, TypeVar
+from typing import Any
 
 from lsprotocol import types as lsp
 from pygls.exceptions import JsonRpcException, JsonRpcInvalidParams
@@ -33,7 +33,6 @@ from planc.optional.lsp.semantic_token_deltas import TokenCache
 from planc.optional.lsp.session import Session
 from planc.optional.lsp.signature_help import signature
 
-Handler = TypeVar("Handler", bound=Callable[..., Any])
 log = logging.getLogger("planc.optional.lsp")
 
 
@@ -96,7 +95,9 @@ def make(version: str) -> Server:
 _HANDLERS: list[tuple[str, Any, Callable[..., Any]]] = []
 
 
-def handles(method: str, options: Any = None) -> Callable[[Handler], Handler]:
+def handles[Handler: Callable[..., Any]](
+    method: str, options: Any = None
+) -> Callable[[Handler], Handler]:
     def add(handler: Handler) -> Handler:
         _HANDLERS.append((method, options, handler))
         return handler

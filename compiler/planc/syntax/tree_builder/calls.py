@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import TypeVar
 
 from planc.source.span import Span
 from planc.syntax import nodes as n
@@ -14,8 +13,6 @@ from planc.syntax.tree_builder.expressions import Expressions
 from planc.syntax.tree_builder.plain_rules import node, node_with_items
 
 _NO_CLIENT = "PLC0142"
-
-_Request = TypeVar("_Request", bound=n.Node)
 
 
 class Calls(Expressions):
@@ -31,7 +28,7 @@ class Calls(Expressions):
         call = n.ClientCall(span, client, operation, arguments or ())
         return self.with_clauses(call, options)
 
-    def with_clauses(self, request: _Request, options: Iterable[Option]) -> _Request:
+    def with_clauses[Request: n.Node](self, request: Request, options: Iterable[Option]) -> Request:
         """Add clauses to a request, and report those that its kind does not have."""
         fitting = []
         for option in options:

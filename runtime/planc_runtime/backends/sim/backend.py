@@ -8,7 +8,6 @@ import asyncio
 import os
 import sys
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
 
 from planc_runtime.backends.sim import determinism_tracing
 from planc_runtime.backends.sim.cluster_environment import SimWorld
@@ -22,8 +21,6 @@ from planc_runtime.backends.sim.watchdog import Watchdog
 from planc_runtime.errors import NotSupported, OutOfTime, OverBudget, RunawayInterrupt
 from planc_runtime.interfaces.backend import Settings, Traits, World
 
-T = TypeVar("T")
-
 _ATTEMPTS = 3
 """Number of times that a deadlocked scenario is cancelled, so that its cleanup can finish."""
 
@@ -32,7 +29,7 @@ class SimBackend:
     name = "sim"
     traits = Traits(simulated=True, compose=False)
 
-    def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
+    def execute[T](self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
         """Run `main(world)` in virtual time.
 
         Raises Deadlock if nothing is scheduled while `main` still waits; `main` is cancelled first

@@ -11,12 +11,11 @@ from __future__ import annotations
 import asyncio
 import itertools
 import weakref
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.process import Process
 
-T = TypeVar("T")
 
 _numbers = itertools.count(1)
 _created: list[weakref.ref[SimTask[Any]]] = []
@@ -37,7 +36,7 @@ def all_tasks_created() -> list[SimTask[Any]]:
     return [task for _, task in alive]
 
 
-class SimFuture(asyncio.Future[T]):
+class SimFuture[T](asyncio.Future[T]):
     __slots__ = ("_number",)
 
     def __hash__(self) -> int:
@@ -48,7 +47,7 @@ class SimFuture(asyncio.Future[T]):
             return self._number
 
 
-class SimTask(asyncio.Task[T]):
+class SimTask[T](asyncio.Task[T]):
     """A task of a process. Create it with `new_task`."""
 
     # The hash function is the `__int__` of the task's number. asyncio and programs hash each task

@@ -7,20 +7,17 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable
-from typing import ParamSpec, TypeVar
 
 from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.interfaces.io_steps import Unseen
 from planc_vocabulary.io_steps import Verb
 
-P = ParamSpec("P")
-T = TypeVar("T")
 FileCall = tuple[Verb, tuple[str, ...], bytes]
 """The verb of a call, its absolute paths and its data."""
 
 
-def file_step(
+def file_step[**P, T](
     describe: Callable[..., FileCall | None],
 ) -> Callable[[Callable[P, T]], Callable[P, T]]:
     """Make a function a step of the node that calls it. `describe` gets the same arguments."""

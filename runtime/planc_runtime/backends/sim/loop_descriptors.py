@@ -7,7 +7,7 @@ import socket
 from collections.abc import Callable
 from contextvars import copy_context
 from select import POLLIN, POLLNVAL, POLLOUT
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.readiness import BUSY_POLL_DELAY, BUSY_POLLS, Watch
@@ -19,8 +19,6 @@ if TYPE_CHECKING:
         def process(self) -> Process: ...
 else:
     _Base = object
-
-T = TypeVar("T")
 
 
 class _Handler:
@@ -91,7 +89,7 @@ class DescriptorMixin(_Base):
             handler.cancel()
         return handler is not None
 
-    async def _when_ready(self, sock: Any, event: int, call: Callable[..., T], *args: Any) -> T:
+    async def _when_ready[T](self, sock: Any, event: int, call: Callable[..., T], *args: Any) -> T:
         """Repeat a call on a non-blocking socket until it completes."""
         number = sock.fileno()
         while True:

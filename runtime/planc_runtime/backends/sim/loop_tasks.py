@@ -8,7 +8,7 @@ import asyncio
 from collections.abc import Coroutine, Generator
 from contextvars import Context
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary
 
 from planc_runtime.backends.sim.current_process import PROCESS
@@ -26,8 +26,6 @@ if TYPE_CHECKING:
 else:
     _Base = object
 
-T = TypeVar("T")
-
 
 class TaskMixin(_Base):
     """The task methods of SimLoop."""
@@ -43,7 +41,7 @@ class TaskMixin(_Base):
         )
         """The sequence number and owner of each task that a program's own factory created."""
 
-    def create_task(
+    def create_task[T](
         self,
         coro: Generator[Any, None, T] | Coroutine[Any, Any, T],
         *,

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from planc_runtime.backend_support.io_steps.attempt import Attempt
 from planc_runtime.backend_support.io_steps.file_steps import FileSteps
@@ -25,8 +25,6 @@ from planc_vocabulary.io_steps import Verb
 if TYPE_CHECKING:
     from planc_runtime.backend_support.io_steps.holds import Hold
     from planc_runtime.backends.sim.event_loop import SimLoop
-
-T = TypeVar("T")
 
 
 class SimStepWatch(StepWatch):
@@ -61,7 +59,7 @@ class NodeSteps:
         process.host.disk.errors.is_reserved = lambda: self._undecided > 0
         process.adopt(self)
 
-    def make(self, attempt: Attempt | None, execute: Callable[[], T]) -> T:
+    def make[T](self, attempt: Attempt | None, execute: Callable[[], T]) -> T:
         """Execute a call, and wait before and after it as long as triggers hold the node."""
         if attempt is None:
             return execute()

@@ -10,12 +10,10 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterable, Iterator
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 
-class OrderedSet(set[T]):
+class OrderedSet[T](set[T]):
     """A set that iterates in insertion order."""
 
     __slots__ = ("_order",)
@@ -98,7 +96,7 @@ class OrderedSet(set[T]):
         return type(self), (list(self._order),)
 
 
-class OrderedFrozenSet(frozenset[T]):
+class OrderedFrozenSet[T](frozenset[T]):
     """A frozenset that iterates in insertion order."""
 
     __slots__ = ("_order",)

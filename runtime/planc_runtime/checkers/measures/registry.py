@@ -12,7 +12,6 @@ from functools import cache
 from importlib import import_module
 from pathlib import Path
 from pkgutil import iter_modules
-from typing import TypeVar
 
 from planc_runtime.checkers.measures.measurement import Measurement
 from planc_runtime.history import History, Intervals, Operation, Timeline, Window
@@ -60,8 +59,6 @@ SampleFilter = Callable[
 """A function that selects the samples among a window's operations and describes the others."""
 PartFunction = Callable[[Part, str], Measurement]
 WindowFunction = Callable[[MeasureInput], Measurement]
-_P = TypeVar("_P", bound=PartFunction)
-_W = TypeVar("_W", bound=WindowFunction)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -91,17 +88,17 @@ def implementations() -> Mapping[str, Implementation]:
     return _REGISTERED
 
 
-def per_part(
+def per_part[P: PartFunction](
     label: str,
     *,
     default_stat: str = "",
     worst: float | None = None,
     sample_filter: SampleFilter | None = None,
     by_completion: bool = False,
-) -> Callable[[_P], _P]:
+) -> Callable[[P], P]:
     """Register a measure that any part of a run has, which also permits baseline comparisons."""
 
-    def register(function: _P) -> _P:
+    def register(function: P) -> P:
         _REGISTERED[label] = Implementation(
             of_part=function,
             default_stat=default_stat,
@@ -114,12 +111,12 @@ def per_part(
     return register
 
 
-def per_window(
+def per_window[W: WindowFunction](
     label: str, *, default_stat: str = "", worst: float | None = None, counts_refusals: bool = True
-) -> Callable[[_W], _W]:
+) -> Callable[[W], W]:
     """Register a measure that needs the context of the whole run."""
 
-    def register(function: _W) -> _W:
+    def register(function: W) -> W:
         _REGISTERED[label] = Implementation(
             of_window=function,
             default_stat=default_stat,

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from socket import gaierror
 from ssl import SSLError
-from typing import Any, NamedTuple, TypeVar, cast
+from typing import Any, NamedTuple, cast
 
 from planc_host.platform_support import ON_LOCAL
 from planc_runtime.backends.catalog import traits_of
@@ -71,8 +71,6 @@ from planc_runtime.plan.url_encoding import as_url_template
 from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.rolled_back import FLUSH
-
-T = TypeVar("T")
 
 
 class _PoolKey(NamedTuple):
@@ -488,7 +486,7 @@ class CallExecutor:
         played = play(schedule, spec, destination, self.context, level=level, showing=showing)
         return await self.as_tester(played)
 
-    async def as_tester(self, work: Coroutine[Any, Any, T], host: str = TESTER) -> T:
+    async def as_tester[T](self, work: Coroutine[Any, Any, T], host: str = TESTER) -> T:
         """Run a coroutine on a caller host, by default the one that steps come from."""
         context = self.topology.world.host(host)
         await self.callers.admit(host)

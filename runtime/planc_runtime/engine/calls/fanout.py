@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
-from typing import Any, TypeVar
+from typing import Any
 
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.nodes.topology import Topology
@@ -22,8 +22,6 @@ from planc_runtime.plan.scope import Missing, WrongItems
 from planc_runtime.plan.written_cells import with_texts
 from planc_vocabulary.port_selection import having_port
 
-T = TypeVar("T")
-
 
 @dataclass(frozen=True, slots=True)
 class Fanout:
@@ -34,7 +32,9 @@ class Fanout:
     recorder: Recorder
     callers: CallerHosts
 
-    async def on_each_node(self, step: Step, take: Callable[[Step], Awaitable[T]]) -> dict[str, T]:
+    async def on_each_node[T](
+        self, step: Step, take: Callable[[Step], Awaitable[T]]
+    ) -> dict[str, T]:
         """Execute a step on every node that it names, and return the results by node.
 
         The requests are concurrent, except for `each of`. Raises StepFailed if the target does not
@@ -49,7 +49,9 @@ class Fanout:
         with with_clauses_of(step, self.context.scope()):
             return await self._on_each_node(step, take)
 
-    async def _on_each_node(self, step: Step, take: Callable[[Step], Awaitable[T]]) -> dict[str, T]:
+    async def _on_each_node[T](
+        self, step: Step, take: Callable[[Step], Awaitable[T]]
+    ) -> dict[str, T]:
         steps, in_turn = (
             (self._by_url(step), False) if step.kind == "http" else await self._by_node(step)
         )

@@ -10,13 +10,12 @@ import asyncio
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import AbstractAsyncContextManager, suppress
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from planc_runtime.engine.calls.source_reader import SourceReader, is_throttled
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.plan.actions import Step
 
-T = TypeVar("T")
 Results = dict[str, Any]
 """The value of one call on each node."""
 
@@ -83,7 +82,7 @@ class ReadPace:
         """Return the permission to read one key."""
         return self._slots
 
-    async def for_each(
+    async def for_each[T](
         self,
         keys: Iterator[T],
         read: Callable[[T], Awaitable[None]],

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Hashable, Sequence
 from dataclasses import replace
-from typing import Any, TypeVar
+from typing import Any
 
 from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine.overload.cpu_waits import CpuWaits
@@ -25,9 +25,6 @@ from planc_runtime.engine.record.facts import (
 )
 from planc_runtime.history import History, Operation, Outcome
 from planc_runtime.history.windows import Timeline
-
-F = TypeVar("F", bound=Fact)
-E = TypeVar("E", bound=Entry)
 
 
 class RunRecord:
@@ -76,14 +73,14 @@ class RunRecord:
         """End the examination of a claim. A later one must see the system as it is then."""
         self.evidence = {key: each for key, each in self.evidence.items() if key[0] != claim}
 
-    def facts(self, kind: type[F]) -> list[F]:
+    def facts[F: Fact](self, kind: type[F]) -> list[F]:
         return list(self._facts[kind].values())
 
-    def all(self, kind: type[E]) -> Sequence[E]:
+    def all[E: Entry](self, kind: type[E]) -> Sequence[E]:
         """Return the entries of a kind that is no fact."""
         return self._by_kind[kind]
 
-    def _latest(self, default: F) -> F:
+    def _latest[F: Fact](self, default: F) -> F:
         found: F = self._facts[type(default)].get(None, default)
         return found
 

@@ -6,15 +6,12 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from itertools import count
-from typing import TypeVar
 
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.overload.patience import PATIENCE, SIMULATED_PATIENCE, Patience
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.results.summary import Reason
 from planc_vocabulary.result_kinds import ResultKind
-
-Problem = TypeVar("Problem")
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,7 +37,7 @@ class Retries:
     def default(self) -> Schedule:
         return Schedule(SIMULATED_PATIENCE if self.is_simulated else PATIENCE)
 
-    async def lasting(
+    async def lasting[Problem](
         self,
         attempt: Callable[[], Awaitable[Problem]],
         schedule: Schedule,

@@ -12,7 +12,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any
 
 from planc_runtime.optional.databases.contents import Counters, DatabaseError, Row
 from planc_runtime.optional.databases.ownership import Ownership
@@ -35,7 +35,6 @@ LOCK_TIMEOUT = 2
 
 Handles = Mapping[Table, Collection[Handle]]
 Records = Mapping[Table, Iterable[tuple[Handle, Record]]]
-T = TypeVar("T")
 
 
 @dataclass
@@ -204,7 +203,7 @@ class Database(ABC):
             with suppress(*self.errors):
                 connection.close()
 
-    def _attempt(self, verb: str, request: Callable[[], T]) -> T:
+    def _attempt[T](self, verb: str, request: Callable[[], T]) -> T:
         errors: tuple[type[Exception], ...] = (*self.errors, OSError, DatabaseError)
         # The server may have been restarted, or another transaction may have interfered.
         for _ in range(2):

@@ -12,7 +12,7 @@ import re
 from collections import Counter
 from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from planc_runtime.interfaces.sql_statements import AnswerHold, SqlStatement
 from planc_runtime.optional.databases.contents import Contents
@@ -35,7 +35,6 @@ _IMPOSSIBLE_VERBS = {
     Aspect.ADDED: ("UPDATE", "DELETE"),
     Aspect.REMOVED: ("UPDATE", "INSERT"),
 }
-_Reply = TypeVar("_Reply")
 
 
 class Kind(NamedTuple):
@@ -78,14 +77,14 @@ class Ledger:
     def kinds_of(self, statements: Iterable[SqlStatement]) -> Counter[Kind]:
         return Counter(Kind(self.cluster_of(e.sender), _pattern(e)) for e in statements)
 
-    async def record(
-        self, request: Awaitable[_Reply], contents: Contents, sent: Counter[Place]
-    ) -> tuple[_Reply, Recording]:
+    async def record[Reply](
+        self, request: Awaitable[Reply], contents: Contents, sent: Counter[Place]
+    ) -> tuple[Reply, Recording]:
         """Send a request from a state. Its held commits set it apart from a quick job."""
         recording = Recording(self, contents, sent)
         self.observer.clear()
 
-        async def send() -> _Reply:
+        async def send() -> Reply:
             try:
                 return await request
             finally:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from typing import Any, TypeVar
+from typing import Any
 
 from planc.optional.hunt.plans.syntax_node_helpers import GENERATED
 from planc.optional.hunt.trials.trial import FaultScript, Trial
@@ -14,7 +14,6 @@ from planc.syntax.traversal import substitute, with_fields
 from planc_vocabulary.faults import POWER_CUTS
 from planc_vocabulary.rolled_back import RolledBack, describe_changes, pattern_for
 
-_T = TypeVar("_T")
 _NOT_IN_STRING = str.maketrans(dict.fromkeys('"\\{}\n', "?"))
 
 
@@ -35,7 +34,7 @@ def describe_lost_files(
     return f"Of {len(files)} files with unsynced changes, it is enough to lose {described}."
 
 
-def fewest[T](items: Sequence[_T], fails: Callable[[Sequence[_T]], bool]) -> list[_T]:
+def fewest[T](items: Sequence[T], fails: Callable[[Sequence[T]], bool]) -> list[T]:
     """Remove chunks of decreasing size, as delta debugging does."""
     kept, size = list(items), len(items)
     while size > 1:

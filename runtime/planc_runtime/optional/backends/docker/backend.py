@@ -4,14 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from pathlib import Path
-from typing import TypeVar
 
 from planc_runtime.backend_support import interruptible_loop
 from planc_runtime.interfaces.backend import Settings, Traits, World
 from planc_runtime.optional.backends.docker import config
 from planc_runtime.optional.backends.docker.cluster_environment import DockerWorld
-
-T = TypeVar("T")
 
 
 class DockerBackend:
@@ -21,7 +18,7 @@ class DockerBackend:
     def __init__(self, chosen: config.DockerConfig | None = None) -> None:
         self._options = chosen
 
-    def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
+    def execute[T](self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
         """Run `main(world)` and close the world on every exit path, including Ctrl-C."""
         chosen = self._options or config.read(Path.cwd())
         return interruptible_loop.run(lambda: _in_world(settings, chosen, main))

@@ -15,7 +15,7 @@ import tarfile
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from typing import IO, Any, TypeVar
+from typing import IO, Any
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.optional.container_engine import runner_context
@@ -24,8 +24,6 @@ from planc_runtime.optional.container_engine.address import Address, find_engine
 from planc_runtime.optional.container_engine.connection import CONNECTIONS, connect
 from planc_runtime.optional.container_engine.connection import explain as explain
 from planc_runtime.optional.container_engine.description import Description, describe
-
-T = TypeVar("T")
 
 _SHARING: dict[Address, Description] = {}
 """The engines that are known to share this host."""
@@ -68,7 +66,7 @@ class EngineClient:
             )
         return cls(client, address.socket, _SHARING[address])
 
-    async def request(self, request: Callable[..., T], *arguments: Any, **named: Any) -> T:
+    async def request[T](self, request: Callable[..., T], *arguments: Any, **named: Any) -> T:
         """Call an SDK function in the thread pool. Its exceptions propagate unchanged."""
         loop = asyncio.get_running_loop()
         return await loop.run_in_executor(self._threads, lambda: request(*arguments, **named))

@@ -17,7 +17,7 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from random import Random
-from typing import Any, TypeVar
+from typing import Any
 
 from planc_host.output_folders import JOURNALS
 from planc_runtime.backend_support import file_damage
@@ -30,8 +30,6 @@ from planc_runtime.interfaces.node import Launch, Placement
 from planc_runtime.optional.linux.host_faults import bit_flips
 from planc_runtime.optional.linux.netns.rpc_client import NetnsClient
 
-T = TypeVar("T")
-
 _VOLUMES = ".volumes"
 """The subdirectory of a download that holds the files of the volumes."""
 
@@ -42,15 +40,15 @@ class FileAccess:
     def __init__(self, rpc: NetnsClient) -> None:
         self._rpc = rpc
 
-    def __call__(self, function: Callable[..., T], *arguments: Any) -> T:
+    def __call__[T](self, function: Callable[..., T], *arguments: Any) -> T:
         """Call a function of planc's runtime. It, its arguments and its result are pickled."""
         return self._submit(function, arguments)()
 
-    async def in_thread(self, function: Callable[..., T], *arguments: Any) -> T:
+    async def in_thread[T](self, function: Callable[..., T], *arguments: Any) -> T:
         """Call a slow function without blocking the event loop."""
         return await asyncio.to_thread(self._submit(function, arguments))
 
-    def _submit(self, function: Callable[..., T], arguments: tuple[Any, ...]) -> Callable[[], T]:
+    def _submit[T](self, function: Callable[..., T], arguments: tuple[Any, ...]) -> Callable[[], T]:
         if os.geteuid() == 0:
             return partial(function, *arguments)
         own, other = socket.socketpair()

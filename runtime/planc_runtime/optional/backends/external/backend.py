@@ -3,21 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
 
 from planc_runtime.interfaces.backend import Settings, Traits, World
 from planc_runtime.optional.backends.external.allowed_hosts import AllowedHosts
 from planc_runtime.optional.backends.external.connection_guard import process_guard
 from planc_runtime.optional.backends.external.world import ExternalWorld
 
-T = TypeVar("T")
-
 
 class ExternalBackend:
     name = "external"
     traits = Traits(builds=False)
 
-    def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
+    def execute[T](self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
         """Run `main(world)` in a thread that can reach only the allowed hosts."""
         hosts = AllowedHosts(settings.allow_hosts)
 

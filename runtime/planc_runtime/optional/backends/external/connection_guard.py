@@ -20,14 +20,12 @@ import threading
 from collections.abc import Callable, Coroutine, Iterator
 from concurrent.futures import ThreadPoolExecutor, wait
 from functools import cache
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from planc_host.platform_support import LINUX, host_system
 from planc_host.system_calls.processes import STOP_SIGNALS
 from planc_runtime.optional.backends.external.allowed_hosts import AllowedHosts
 from planc_runtime.optional.backends.external.audit_filter import AuditFilter
-
-T = TypeVar("T")
 
 _SIGNAL_CHECK_INTERVAL = 0.05
 """The kernel may deliver a signal to another thread, which does not end this thread's wait."""
@@ -54,7 +52,7 @@ class ConnectionGuard:
         else:
             self._filter = AuditFilter()
 
-    def run(self, hosts: AllowedHosts, main: Callable[[], Coroutine[Any, Any, T]]) -> T:
+    def run[T](self, hosts: AllowedHosts, main: Callable[[], Coroutine[Any, Any, T]]) -> T:
         """Run a coroutine under the guard. Ctrl-C cancels it once, and then waits for its end."""
         self._filter.hosts = hosts
         loop = asyncio.SelectorEventLoop()  # The sockets of uvloop raise no audit events.

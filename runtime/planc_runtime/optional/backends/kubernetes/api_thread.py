@@ -8,12 +8,10 @@ import threading
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from contextlib import suppress
-from typing import TypeVar
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.optional.kubernetes.client import Client
 
-T = TypeVar("T")
 Connect = Callable[[], Awaitable[Client]]
 _TIMEOUT = 20.0
 
@@ -26,7 +24,7 @@ class ApiThread:
         self._loop: asyncio.AbstractEventLoop | None = None
         self._client: asyncio.Future[Client] | None = None
 
-    def submit(self, work: Callable[[Client], Awaitable[T]]) -> Future[T]:
+    def submit[T](self, work: Callable[[Client], Awaitable[T]]) -> Future[T]:
         if self._loop is None:
             self._loop = asyncio.new_event_loop()
             threading.Thread(target=_serve, args=(self._loop,), name="API", daemon=True).start()
@@ -37,10 +35,10 @@ class ApiThread:
 
         return asyncio.run_coroutine_threadsafe(run(), self._loop)
 
-    async def run(self, work: Callable[[Client], Awaitable[T]]) -> T:
+    async def run[T](self, work: Callable[[Client], Awaitable[T]]) -> T:
         return await asyncio.wrap_future(self.submit(work))
 
-    def block(self, work: Callable[[Client], Awaitable[T]]) -> T:
+    def block[T](self, work: Callable[[Client], Awaitable[T]]) -> T:
         """Wait for a result without running the caller's event loop. Raises OSError."""
         future = self.submit(work)
         try:

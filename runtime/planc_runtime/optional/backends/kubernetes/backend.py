@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from planc_runtime.backend_support import interruptible_loop
 from planc_runtime.interfaces.backend import Settings, Traits, World
@@ -11,8 +11,6 @@ from planc_runtime.optional.kubernetes.settings import RunSettings
 
 if TYPE_CHECKING:
     from planc_runtime.optional.backends.kubernetes.api_thread import Connect
-
-T = TypeVar("T")
 
 
 class KubernetesBackend:
@@ -24,7 +22,7 @@ class KubernetesBackend:
         self._run = run
         self._connect = connect
 
-    def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
+    def execute[T](self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
         """Run `main(world)` and close the world on every exit path, including Ctrl-C."""
         run = self._run or RunSettings.from_environment()
         # Outside a runner pod, the extra that these modules need may not be installed.

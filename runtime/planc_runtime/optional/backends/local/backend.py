@@ -5,14 +5,11 @@ process.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
 
 from planc_runtime.backend_support import interruptible_loop
 from planc_runtime.interfaces.backend import Settings, Traits, World
 from planc_runtime.optional.backends.local.cluster_environment import LocalWorld
 from planc_runtime.optional.linux.detection import network_mode
-
-T = TypeVar("T")
 
 
 class LocalBackend:
@@ -25,7 +22,7 @@ class LocalBackend:
         """Find the network mode, which later forks then know. Raises CannotRun."""
         network_mode.select()
 
-    def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
+    def execute[T](self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
         """Run `main(world)` and close the world on every exit path, including Ctrl-C."""
         return interruptible_loop.run(lambda: _in_world(settings, main))
 

@@ -8,12 +8,9 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import Future
-from typing import TypeVar
 
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.interfaces.images import ImageProgress
-
-T = TypeVar("T")
 
 _DETAIL_INTERVAL = 0.1
 _MAX_LINE = 300
@@ -32,7 +29,7 @@ class Job:
         self._cancelled = threading.Event()
         self._next_detail = 0.0
 
-    async def run(self, work: Callable[[], T]) -> T:
+    async def run[T](self, work: Callable[[], T]) -> T:
         """Run a function in a daemon thread, so that Ctrl-C need not wait for a download."""
         result: Future[T] = Future()
         result.set_running_or_notify_cancel()
