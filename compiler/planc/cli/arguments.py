@@ -48,14 +48,14 @@ class Parser(argparse.ArgumentParser):
         )
         self._section: argparse._ActionsContainer = self
 
-    def format_help(self) -> str:
+    def format_help(self, formatter: argparse.HelpFormatter | None = None) -> str:
         # The default usage line repeats every option, which buries the positional arguments.
         forms = {"*": " [{} ...]", "?": " [{}]", "None": " {}"}
         positionals = (
             forms[str(e.nargs)].format(e.metavar) for e in self._get_positional_actions()
         )
         self.usage = f"{self.prog} [options]{''.join(positionals)}"
-        return super().format_help()
+        return super().format_help(formatter)
 
     def section(self, title: str) -> None:
         """List the options that are added from now on under this heading."""
