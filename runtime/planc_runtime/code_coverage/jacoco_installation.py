@@ -13,8 +13,8 @@ from planc_vocabulary.source_languages import Language
 
 HOME_VARIABLE = "JACOCO_HOME"
 INSTALL = (
-    "download it with `mvn dependency:get -Dartifact=org.jacoco:org.jacoco.agent:0.8.14:jar:runtime"
-    " && mvn dependency:get -Dartifact=org.jacoco:org.jacoco.cli:0.8.14:jar:nodeps`, or set "
+    "download it with `mvn dependency:get -Dartifact=org.jacoco:org.jacoco.agent:0.8.16:jar:runtime"
+    " && mvn dependency:get -Dartifact=org.jacoco:org.jacoco.cli:0.8.16:jar:nodeps`, or set "
     f"{HOME_VARIABLE} to the folder of its distribution"
 )
 _PACKAGE = re.compile(rb"^(?:\xef\xbb\xbf)?[ \t]*package[ \t]+([\w.]+)", re.MULTILINE)
