@@ -131,8 +131,9 @@ def _members(paths: Iterable[Path]) -> list[Path]:
     listing = subprocess.run(["ldd", *binaries], capture_output=True, text=True).stdout
     for library in set(re.findall(r"(/\S+) \(0x", listing)):
         _add(Path(library), found)
-    for folder in ("/bin", "/sbin", "/lib", "/lib64"):
-        _add(Path(folder), found)
+    # Only the cache tells the loader of a library outside the standard folders.
+    for name in ("/bin", "/sbin", "/lib", "/lib64", "/etc/ld.so.cache"):
+        _add(Path(name), found)
     return sorted(found)
 
 

@@ -53,8 +53,8 @@ if TYPE_CHECKING:
     )
 
 _OWN_PACKAGES = ("planc_libraries", "planc_runtime")
-_PYTHON_ENV = {"PYTHONUNBUFFERED": "1", "PYTHONFAULTHANDLER": "1"}
-"""These settings preserve the Python process's output and stack trace if it crashes."""
+_PYTHON_ENV = {"PYTHONUNBUFFERED": "1"}
+"""This preserves the Python process's output if it crashes."""
 _ANSWER_SECONDS = 3.0
 _BOOTSTRAP_CODE = (
     "import json, sys; sys.path[:] = json.loads(sys.argv.pop(1));"

@@ -8,6 +8,7 @@ and its supervisor kills it otherwise.
 from __future__ import annotations
 
 import asyncio
+import faulthandler
 import os
 import socket
 import sys
@@ -259,6 +260,8 @@ async def _serve(connection: socket.socket, hosts: HostContexts) -> None:
 def main() -> None:
     if guard := os.environ.get(GUARD_VARIABLE):
         optional_parts.guard_python_process(guard)
+    # A dump of all threads stops at one that is just starting, before it reaches the crashed one.
+    faulthandler.enable(all_threads=False, c_stack=False)
     folder, _, name = sys.argv[1].rpartition("/")
     original_cwd = os.getcwd()
     # A socket address is limited to 107 bytes, so connect by a relative name.

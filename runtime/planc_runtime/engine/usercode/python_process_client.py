@@ -37,7 +37,7 @@ _BLOCKED_MESSAGE = (
     "function blocks"
 )
 _MAX_LOG_LINES = 10
-_CRASH_MARKER = "Current thread 0x"
+_CRASH_MARKER = "Stack (most recent call first)"
 """The line with which faulthandler begins the stack of the crashed thread."""
 
 

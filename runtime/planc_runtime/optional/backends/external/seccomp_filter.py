@@ -97,5 +97,6 @@ def _start_release(listener: int) -> None:
         (os.POSIX_SPAWN_OPEN, 2, os.devnull, os.O_WRONLY, 0),
     ]
     argv = [sys.executable, "-I", "-S", "-c", _RELEASE, packages]
-    os.posix_spawn(sys.executable, argv, {}, file_actions=actions, setsid=True)
+    # Its own group spares it a Ctrl-C. `setsid` would too, but conda's Python lacks that option.
+    os.posix_spawn(sys.executable, argv, {}, file_actions=actions, setpgroup=0)
     os.close(lifeline)
