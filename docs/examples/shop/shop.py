@@ -110,7 +110,7 @@ class Shop:
 
 async def web(node: Any) -> None:
     shop = Shop(node.planted)
-    async with await asyncio.start_server(shop.serve, node.ip, node.ports["http"]):
+    with closing(await asyncio.start_server(shop.serve, node.ip, node.ports["http"])):
         while True:
             await shop.charge(await shop.orders.get())
 

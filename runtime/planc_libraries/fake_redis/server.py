@@ -6,7 +6,7 @@ import asyncio
 import os
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from typing import cast
 
 from planc_libraries.fake_redis.append_only_file import AppendOnlyFile, Write
@@ -22,7 +22,9 @@ async def serve(node: NodeInfo) -> None:
     file = AppendOnlyFile(node.data / "appendonly.aof", policy) if is_logged else None
     server = _Server(file)
     loop = asyncio.get_running_loop()
-    async with await loop.create_server(lambda: _Connection(server), node.ip, node.ports["redis"]):
+    listener = await loop.create_server(lambda: _Connection(server), node.ip, node.ports["redis"])
+    # `async with` would wait until every client has left, which Redis does not.
+    with closing(listener):
         print("Ready to accept connections", flush=True)
         try:
             while True:
