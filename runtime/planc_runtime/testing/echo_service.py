@@ -80,7 +80,8 @@ class Service:
         server = await asyncio.start_server(self._serve, addresses, self._node.ports["tcp"])
         print(f"{self._node.name} serves", flush=True)
         try:
-            async with server:
+            # `async with` would delay the exit until every client has left.
+            with contextlib.closing(server):
                 return await self._ended
         finally:
             self._file("farewell").write_text("tidied up")

@@ -100,7 +100,7 @@ async def serve(node, answer, work):
                 reply = f"HTTP/1.1 {status} X\r\nContent-Length: {len(text)}\r\n\r\n{text}"
                 writer.write(reply.encode())
 
-    async with await asyncio.start_server(handle, node.ip, node.ports["http"]):
+    with contextlib.closing(await asyncio.start_server(handle, node.ip, node.ports["http"])):
         while True:
             with contextlib.suppress(*LOST):
                 await work()

@@ -145,7 +145,7 @@ async def main(node):
             writer.close()
 
     server = await asyncio.start_server(serve, node.address, node.ports["http"])
-    async with server:
+    with contextlib.closing(server):
         if node.params.get("talks"):
             tiny.talk = asyncio.create_task(talk(node))
         await tiny.dead.wait()
