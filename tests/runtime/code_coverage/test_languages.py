@@ -65,9 +65,15 @@ def by_go(root):
         root,
     )
     blocks = re.findall(
-        r"shop/(.+):(\d+)\.\d+,(\d+)\.\d+ \d+ [1-9]", (root / "own.out").read_text()
+        r"shop/(.+):(\d+)\.\d+,(\d+)\.(\d+) \d+ [1-9]", (root / "own.out").read_text()
     )
-    return {(file, n) for file, first, last in blocks for n in range(int(first), int(last) + 1)}
+    # The end of a block is the position after it.
+    return {
+        (file, n)
+        for file, first, last, column in blocks
+        for n in range(int(first), int(last) + 1)
+        if (n, 1) < (int(last), int(column))
+    }
 
 
 def by_c8(root):
@@ -236,7 +242,7 @@ def test_the_example_of_make_run(tmp_path):
     status, output = planc(tmp_path, "run", "--on", "local", "--coverage")
 
     assert status == 0, output
-    assert re.search(r"coverage.xml \(8\d.\d % of 36 lines\)", output), output
+    assert re.search(r"coverage.xml \(8\d.\d % of 26 lines\)", output), output
     # The save before the crash must not give the server time to write its log.
     assert planc(tmp_path, "run", "--on", "local", "--coverage", "--plant", "lazy_log")[0] == 1
 
@@ -258,5 +264,5 @@ def test_diff_cover_sees_a_new_untested_file(tmp_path):
         shell(f"diff-cover reports/_coverage/{report} {options}", root)
         files = json.loads((root / "diff.json").read_text())["src_stats"]
         assert {name: sorted(each["violation_lines"]) for name, each in files.items()} == {
-            "shop/billing/new.go": [3, 4, 5]
+            "shop/billing/new.go": [4]
         }

@@ -16,9 +16,9 @@ from planc_runtime.code_coverage.source_tree import SourceTree
 from planc_runtime.results.scenario_coverage import FileCoverage
 
 _MODULE = re.compile(rb"^module\s+\"?([^\s\"]+)", re.MULTILINE)
-_BLOCK = re.compile(r"^(.+):(\d+)\.\d+,(\d+)\.\d+ \d+ (\d+)$", re.MULTILINE)
-_POSITION = re.compile(r"^\t\t(\d+), (\d+), 0x[0-9a-f]+, // \[\d+\]$", re.MULTILINE)
-"""A block in the table that `go tool cover` appends to a file."""
+_BLOCK = re.compile(r"^(.+):(\d+)\.\d+,(\d+)\.(\d+) \d+ (\d+)$", re.MULTILINE)
+_POSITION = re.compile(r"^\t\t(\d+), (\d+), (0x[0-9a-f]+), // \[\d+\]$", re.MULTILINE)
+"""A block in the table that `go tool cover` appends to a file. The columns share one word."""
 _OFFLINE = {"GOTOOLCHAIN": "local", "GOPROXY": "off", "GOFLAGS": "", "GOWORK": "off"}
 _WITHOUT_MODULES = {**_OFFLINE, "GO111MODULE": "off"}
 """Go refuses a go.mod that asks for a later version, and a list of files does not need it."""
@@ -53,13 +53,18 @@ def read(node: NodeFolder, tree: SourceTree) -> Iterator[tuple[str, FileCoverage
 def parse_profile(profile: str) -> dict[str, FileCoverage]:
     """Return the lines of each file of a profile. A line ran if any block on it ran."""
     files: dict[str, FileCoverage] = {}
-    for name, first, last, count in _BLOCK.findall(profile):
+    for name, first, last, end_column, count in _BLOCK.findall(profile):
         found = files.get(name) or files.setdefault(name, FileCoverage())
-        lines = range(int(first), int(last) + 1)
+        lines = _lines_of(int(first), int(last), int(end_column))
         found.lines.update(lines)
         if count != "0":
             found.hit.update(lines)
     return files
+
+
+def _lines_of(first: int, last: int, end_column: int) -> range:
+    """Return the lines of a block. One that ends before the first column has nothing of `last`."""
+    return range(first, last + 1 if end_column > 1 else max(last, first + 1))
 
 
 @lru_cache(maxsize=1)
@@ -122,5 +127,8 @@ def unlinked_files(tree: SourceTree, paths: Collection[str]) -> dict[str, FileCo
 def _blocks_of(cover: str, tree: SourceTree, path: str) -> FileCoverage:
     remedy = "correct the file, or put the version of Go that builds it on the PATH"
     text = run_tool([cover, "-mode=set", tree.root / path], tree.root, remedy)
-    blocks = (range(int(first), int(last) + 1) for first, last in _POSITION.findall(text))
+    blocks = (
+        _lines_of(int(first), int(last), int(columns, 16) >> 16)
+        for first, last, columns in _POSITION.findall(text)
+    )
     return FileCoverage(lines={line for block in blocks for line in block})
