@@ -309,7 +309,7 @@ def holding(data: bytes) -> Callable[[], object]:
         (Path("s.har").mkdir, "cannot read `s.har`"),
         (holding(b""), "it is empty"),
         (holding(b'{"log": {"entries": [\n"hunter2'), "incomplete at line 2, column 1"),
-        (holding(b"[" * 5000), "no list `log.entries`"),
+        (holding(b"[" * 5000), "incomplete at line 1"),
         (holding(b'{"log": null}'), "no list `log.entries`"),
         (holding(b"PK\x03\x04hunter2"), "damaged ZIP"),
         (lambda: zipped("trace.trace", b""), "contains no HAR files"),

@@ -26,6 +26,8 @@ _MODULES = (
     *("os", "posix", "select", "selectors", "signal", "socket", "_socket", "time", "errno", "mmap"),
     *("fcntl", "resource", "termios", "tty", "pty", "pwd", "grp", "syslog", "readline"),
 )
+_KEPT = {"__all__", "_clearenv"}
+"""`os` has already chosen to call the second when the emulation starts."""
 
 
 def environment(
@@ -63,7 +65,7 @@ def missing_names(system: str) -> dict[str, list[str] | None]:
     for module in _MODULES:
         path = stubs / module / "__init__.pyi"
         stub = ast.parse((path if path.exists() else stubs / f"{module}.pyi").read_bytes())
-        here, there = ({*_names(stub.body, each)} - {"__all__"} for each in ("linux", system))
+        here, there = ({*_names(stub.body, each)} - _KEPT for each in ("linux", system))
         exists = any(not name.startswith("_") for name in there)
         missing[module] = sorted(here - there) if exists else None
     return missing

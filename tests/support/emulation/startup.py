@@ -204,7 +204,7 @@ def _disguise(module, missing, replaced=None):
             if own and replaced and name in replaced and vars(module)[name] == originals[name]:
                 return replaced[name]
             if name not in vars(module) or (own and name in missing):
-                raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
+                raise AttributeError(name)
             return vars(module)[name]
 
         def put(_, value):
@@ -212,10 +212,15 @@ def _disguise(module, missing, replaced=None):
 
         return property(get, put, lambda _: vars(module).pop(name))
 
+    def refuse(_, name):
+        raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
+
     originals = {name: vars(module)[name] for name in replaced or ()}
     names = {name: attribute(name) for name in (*missing, *originals)}
     # The import system creates each new module with `type(sys)`.
     names["__new__"] = lambda _, *arguments: types.ModuleType(*arguments)
+    # Without this hook, the interpreter soon reads the module's dictionary past the properties.
+    names["__getattr__"] = refuse
     module.__class__ = type("module", (types.ModuleType,), names)
 
 
