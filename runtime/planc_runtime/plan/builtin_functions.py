@@ -90,9 +90,10 @@ def _decode(value: Any) -> Any:
     """Decode base64, also without padding and in the alphabet of URLs. None stays None."""
     if value is None:
         return None
+    data = value if isinstance(value, bytes) else str.encode(value, "ascii")
+    standard = data.translate(bytes.maketrans(b"-_", b"+/"))
     # The decoder ignores padding that it does not need.
-    padded = value + (b"==" if isinstance(value, bytes) else "==")
-    return b64decode(padded, altchars=b"-_").decode(errors="surrogateescape")
+    return b64decode(standard + b"==").decode(errors="surrogateescape")
 
 
 def _to_int(value: Any) -> int:

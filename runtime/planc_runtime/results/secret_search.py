@@ -6,13 +6,13 @@ import base64
 import contextlib
 import json
 import mmap
-import os
 import re
 import sys
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
-from itertools import accumulate, compress, count
+from itertools import accumulate, compress, count, takewhile
+from operator import eq
 
 from planc_runtime.results.escapes import decodings
 
@@ -71,7 +71,7 @@ class _Forms:
         self._sorted.sort()
         at = bisect_left(self._sorted, rest)
         nearest = self._sorted[max(at - 1, 0) : at + 1]
-        common = max(len(os.path.commonprefix([each, rest])) for each in nearest)  # noqa: RUF071
+        common = max(sum(takewhile(bool, map(eq, each, rest, strict=False))) for each in nearest)
         return common if _CUT.match(text, start + common) else whole
 
 

@@ -22,7 +22,7 @@ def record(moment):
     calls = sum(
         each.callcount
         for each in profile.getstats()
-        if each.code.co_filename in own and each.code.co_name.isidentifier()
+        if getattr(each.code, "co_filename", None) in own and each.code.co_name.isidentifier()
     )
     row = {"moment": moment, "modules": list(sys.modules), "calls": calls, "listed": listed}
     os.write(records, json.dumps(row).encode() + b"\\n")

@@ -22,7 +22,6 @@ from planc.cli.output.exit_reason import show_exit_reason
 from planc.cli.output.gates import show_gates
 from planc.cli.output.progress import progress_display
 from planc.cli.output.run_summary import show_run, status_of
-from planc.cli.output.shrink_hint import shrink_hints
 from planc.cli.output.transcript import Transcript
 from planc.cli.run_option_conflicts import ignored_options, reject_conflicts, reject_job_conflicts
 from planc.cli.run_options import (
@@ -331,7 +330,9 @@ class _Run:
         if options.shrink:
             show = partial(print, flush=True)
             optional_parts.shrink(self.project, result.outcomes, self.request(), command, show)
-        else:
+        elif any(each.verdict == "failed" for each in result.outcomes):
+            from planc.cli.output.shrink_hint import shrink_hints
+
             for line in shrink_hints(result.outcomes, self.reports.folder):
                 print(line)
         show_gates(rich_console(width=text_width()), gates, verbose=options.verbose)
