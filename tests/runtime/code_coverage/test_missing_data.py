@@ -260,11 +260,17 @@ require("net").createServer((connection) => {
   connection.on("data", () => {
     fs.writeSync(connection._handle.fd, "1\\n");
     // This loop ends as soon as planc begins to save, so the next line would certainly run.
-    while (!fs.existsSync(`${process.env.PLANC_COVERAGE_SAVERS}/freeze`)) (() => {})();
-    for (let turn = 0; turn < 1e6; turn++) (() => {})();
+    while (!fs.existsSync(freeze)) work();
+    work();
     fs.writeFileSync(`${__dirname}/../flushed`, "");
   });
 }).listen(7000, process.argv[2]);
+const freeze = `${process.env.PLANC_COVERAGE_SAVERS}/freeze`;
+// It stays out of the runtime: a process that is stopped at one of its locks cannot save.
+function work() {
+  for (let turn = 0; turn < 1e7; turn++) step();
+}
+function step() {}
 """
 
 
