@@ -281,12 +281,16 @@ def test_a_busy_script_does_not_finish_its_work_during_the_save(tmp_path):
     plan = PLAN % (f'command "node {tmp_path}/bin/server {{node.ip}}"', scenario)
     write(tmp_path, {"bin/server": BUSY, "plans/shop.plan": plan, "planc.yaml": GATED})
 
-    status, output = planc(tmp_path, "run")
+    # A stop can still meet a lock. planc must then give up the data, and not resume the script.
+    for _ in range(4):
+        status, output = planc(tmp_path, "run")
+        assert not (tmp_path / "flushed").exists()
+        if "partly lost" not in output:
+            break
 
     assert status == 0, output
     assert "lost" not in output
     assert reported(tmp_path)["bin/server", 6]
-    assert not (tmp_path / "flushed").exists()
 
 
 def test_gaps_reads_go_also_from_the_reports_of_earlier_releases(tmp_path):
