@@ -304,7 +304,6 @@ def main() -> None:
     parser.add_argument("--only-wrk", action="store_true", help="print only the rows of wrk")
     options = parser.parse_args()
     source = Path(__file__).parent / "servers" / "kv.go"
-    redis = "redis-server"
     rows = [
         "| one thread, 32 connections | planc | peer | rate ratio | p99 ratio "
         "| planc's CPU time per operation, µs | the peer's, µs |",
@@ -357,7 +356,7 @@ def main() -> None:
                 )
                 for _ in range(options.runs)
             ]
-        with serving(redis, "--port", "8124", "--save", "", port=8124) as port:
+        with serving("redis-server", "--port", "8124", "--save", "", port=8124) as port:
             turns = [
                 (
                     by_planc("redis", REDIS, port, options.seconds),

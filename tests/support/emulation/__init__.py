@@ -27,7 +27,7 @@ _MODULES = (
     *("fcntl", "resource", "termios", "tty", "pty", "pwd", "grp", "syslog", "readline"),
 )
 _KEPT = {"__all__", "_clearenv"}
-"""`os` has already chosen to call the second when the emulation starts."""
+"""Names that no emulation removes. `os.environ.clear()` calls `_clearenv` on a Linux host."""
 
 
 def environment(

@@ -18,7 +18,10 @@ from planc_runtime.results.scenario_coverage import FileCoverage
 _MODULE = re.compile(rb"^module\s+\"?([^\s\"]+)", re.MULTILINE)
 _BLOCK = re.compile(r"^(.+):(\d+)\.\d+,(\d+)\.(\d+) \d+ (\d+)$", re.MULTILINE)
 _POSITION = re.compile(r"^\t\t(\d+), (\d+), (0x[0-9a-f]+), // \[\d+\]$", re.MULTILINE)
-"""A block in the table that `go tool cover` appends to a file. The columns share one word."""
+"""A block in the table that `go tool cover` appends to a file.
+
+It has the first line, the last line, and a number whose upper 16 bits are the end column.
+"""
 _OFFLINE = {"GOTOOLCHAIN": "local", "GOPROXY": "off", "GOFLAGS": "", "GOWORK": "off"}
 _WITHOUT_MODULES = {**_OFFLINE, "GO111MODULE": "off"}
 """Go refuses a go.mod that asks for a later version, and a list of files does not need it."""
@@ -63,7 +66,7 @@ def parse_profile(profile: str) -> dict[str, FileCoverage]:
 
 
 def _lines_of(first: int, last: int, end_column: int) -> range:
-    """Return the lines of a block. One that ends before the first column has nothing of `last`."""
+    """Return the lines of a block. Its end is exclusive, so `4.2,5.1` has only line 4."""
     return range(first, last + 1 if end_column > 1 else max(last, first + 1))
 
 
