@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.optional.linux.netns import namespaces
+from planc_host.system_calls import namespaces
 
 SCRIPT = Path(__file__).parents[1] / "runtime/kubernetes/cluster"
 CONTEXT = "planc-test"

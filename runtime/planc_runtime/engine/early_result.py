@@ -21,8 +21,7 @@ class EarlyResult(NamedTuple):
 
 
 def hand_over(ahead: RunAhead, run: FinishedRun, whole_lists: dict[str, str]) -> None:
-    ended = replace(run, notes=replace(run.notes, provisional=[]))
-    ahead.result.write_bytes(pickle.dumps(EarlyResult(ended, whole_lists)))
+    ahead.result.write_bytes(pickle.dumps(EarlyResult(run, whole_lists)))
 
 
 def adopt(ahead: RunAhead, output: Path) -> EarlyResult:

@@ -6,36 +6,36 @@ import os
 import time
 from collections import Counter
 from collections.abc import Mapping
-from contextlib import AbstractContextManager, nullcontext, suppress
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_host import optional_parts, scenario_files
-from planc_host.kept_secrets import export_kept_secrets
 from planc_host.platform_support import with_backend
-from planc_host.private_folders import parent_of_private_folders
 from planc_host.system_calls.processes import user_id
 from planc_host.system_calls.resources import allow_many_descriptors
 from planc_runtime.backend_support.seat import Seat
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_samples import ErrorSamples
-from planc_runtime.clients.issued_tokens import tokens_in_log
-from planc_runtime.engine.judge.docket import Docket
+from planc_runtime.engine.isolation.isolated_run import NotIsolated, run_isolated
 from planc_runtime.engine.loads.broken_loads import refuse_broken_load, remember_broken_load
 from planc_runtime.engine.options import Options
-from planc_runtime.engine.record.stored_record import write_record
+from planc_runtime.engine.run_files import write_run
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import (
     copy_plan,
     exposing_files_folder,
-    remove_data,
     writing,
+)
+from planc_runtime.engine.secret_masking import (
+    add_private_files,
+    collect_secrets,
+    with_masked_progress,
 )
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.engine.startup.launch_settings import build_programs
-from planc_runtime.engine.startup.private_env_files import private_values
 from planc_runtime.engine.state.known_mistakes import refuse_known_mistake, remember_openings
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.stopwatch import Stopwatch
@@ -47,6 +47,7 @@ from planc_runtime.engine.work_folder import WorkFolder, work_folder
 from planc_runtime.errors import BackendMissing, CannotRun, NotInstalled, NotSupported
 from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.interfaces.backend import (
+    Backend,
     Settings,
     World,
 )
@@ -56,16 +57,12 @@ from planc_runtime.plan.project_root import ProjectRoot
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
-from planc_runtime.results.redaction import RECORD
-from planc_runtime.results.sealing import seal
-from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary import run_budget
 from planc_vocabulary.io_steps import SQL_STATEMENTS
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.coverage_measurement import CoverageMeasurement
+lazy from planc_runtime.engine.coverage_measurement import CoverageMeasurement
 
 
 def run_once(
@@ -89,10 +86,50 @@ def _run_in(
     parameters: Mapping[str, Any],
     summary: ScenarioSummary,
 ) -> FinishedRun:
-    declaration, options, folder, notes = config.declaration, config.options, work.path, RunNotes()
-    coverage = _coverage_of(declaration, options, folder)
-    began, stopwatch, is_real = time.perf_counter(), Stopwatch(), False
     try:
+        run = _Run(work, config, parameters, summary).carry_out()
+    finally:
+        config.builds.release()
+        # A run that could not write and mask its files leaves them in the private folder.
+        if work.is_ready:
+            work.publish()
+    remember_broken_load(config, parameters, run.summary, run.notes)
+    remember_openings(config, parameters, run.summary, run.notes)
+    config.show_end(run.summary.time_use)
+    return run
+
+
+class _Run:
+    """The part of a run that fills its private folder. The files are masked when it has ended."""
+
+    def __init__(
+        self,
+        work: WorkFolder,
+        config: ScenarioConfig,
+        parameters: Mapping[str, Any],
+        summary: ScenarioSummary,
+    ) -> None:
+        self._work, self._config, self._parameters = work, config, parameters
+        self._summary, self._notes = summary, RunNotes()
+        self._coverage = _coverage_of(config.declaration, config.options, work.path)
+        self._began = time.perf_counter()
+        self._stopwatch: Stopwatch | None = None
+
+    def carry_out(self) -> FinishedRun:
+        try:
+            backend, settings = self._prepare()
+        except BaseException as error:
+            return self._conclude(error)
+        if not traits_of(self._config.options.backend).simulated:
+            return self._execute(backend, self._config, settings)
+        try:
+            return run_isolated(partial(self._execute, backend), self._config, settings, backend)
+        except NotIsolated as error:
+            return self._conclude(error)
+
+    def _prepare(self) -> tuple[Backend, Settings]:
+        config, parameters, summary = self._config, self._parameters, self._summary
+        declaration, options = config.declaration, config.options
         check_backend_allowed(declaration, options.backend)
         if reason := options.strategy.skip_reason:
             raise Excluded(reason)
@@ -102,76 +139,78 @@ def _run_in(
         refuse_broken_load(config, parameters, summary)
         backend = find_backend(options.backend)
         ProjectRoot.current = config.root
-        _collect_secrets(config)
+        collect_secrets(config)
         config.show_folder()
         Seat.current = None if options.seat is None else Seat(options.seat)
         services = [each.service for cluster in declaration.clusters for each in cluster.members]
         config.show_phase(Phase.BUILD)
         build_programs([*services, *declaration.builds], config)
         if config.builds.services:
-            _add_private_files(config)  # A build may have written one.
-        began = time.perf_counter()
+            add_private_files(config)  # A build may have written one.
+        self._began = time.perf_counter()
         config.show_phase(Phase.START)
-        stopwatch.announce(Phase.START)
-        is_real = not traits_of(options.backend).simulated
+        if not traits_of(options.backend).simulated:
+            self._stopwatch = Stopwatch()
+            self._stopwatch.announce(Phase.START)
         allow_many_descriptors()
-        fault_kinds = frozenset(fault_kinds_in(declaration)) | options.strategy.prepared_faults
-        fault_kinds |= options.prepared_faults
-        if Feature.OVERLAPS in declaration.facts.features:
-            fault_kinds |= _kinds_for_overlaps(options.backend)
-        settings = Settings(summary.seed, folder, options.coverage, fault_kinds, work.alias)
-        settings = replace(settings, budget=_budget(), allow_hosts=options.allow_hosts)
-        settings = replace(settings, may_adopt=_may_adopt(declaration), project=config.root)
-        settings = replace(settings, links=folder.parent)
-        if uses_compose(declaration.clusters):
-            config = optional_parts.with_stacks(config, notes.docket)
-        config = _with_redacted_progress(config)
-        measured = coverage and coverage.running(summary, config.show_phase)
-        with (
-            stopwatch.running() if is_real else nullcontext(),
-            measured or nullcontext(),
-            exposing_files_folder(folder),
-            _pinned_drivers(options.backend),
-            _watching_old_outputs(config),
-        ):
-            backend.execute(settings, partial(_run_in_world, config, parameters, summary, notes))
-    except BaseException as error:
-        cause = error
-        if isinstance(error, BackendMissing) and not options.is_backend_chosen:
-            cause = NotInstalled(error.message, help=error.help)
-        record_error(summary, notes, cause, declaration)
-        if not is_scenario_error(error):
-            raise
-    finally:
-        config.builds.release()
-        summary.wall = time.perf_counter() - began
-        summary.time_use = stopwatch.time_use() if is_real else None
-        with writing(folder):
-            summary.write(folder)
-            if not (options.verdict_only and summary.verdict is ScenarioVerdict.PASSED):
-                write_record(notes.docket.record, folder)
-        # The notes outlive the run, and must not keep its history in memory.
-        notes.docket = Docket()
-        # Only the logs of a further stack are kept, so its data need not be searched for secrets.
-        if summary.verdict is ScenarioVerdict.PASSED or options.stack > 1:
-            remove_data(folder)
-        for log in filter(Path.is_file, (*folder.glob("logs/*"), *folder.glob("*.log"))):
-            SECRETS.add(tokens_in_log(log))
-        was_masked = seal(folder, redactor := SECRETS.redactor())
-        # This comes second, so that a secret has one number in the history and in the record.
-        notes.accounts.credentials.file(folder / RECORD)
-        if coverage is not None:
-            # The record has no secrets, and a redacted path would no longer name its file.
-            with writing(folder):
-                coverage.store()
-        has_changed = work.rewrite_paths() or was_masked
-        work.publish()
-    remember_broken_load(config, parameters, summary, notes)
-    remember_openings(config, parameters, summary, notes)
-    config.show_end(summary.time_use)
-    # The joint summary quotes these errors, and is written after the folder has been redacted.
-    notes.errors = Counter(redactor.data(list(notes.errors.elements())))
-    return FinishedRun(ScenarioSummary.read(work.output) if has_changed else summary, notes)
+        return backend, _settings_of(config, summary.seed, self._work)
+
+    def _execute(self, backend: Backend, config: ScenarioConfig, settings: Settings) -> FinishedRun:
+        summary, notes, coverage = self._summary, self._notes, self._coverage
+        try:
+            if uses_compose(config.declaration.clusters):
+                config = optional_parts.with_stacks(config, notes.docket)
+            config = with_masked_progress(config)
+            main = partial(_run_in_world, config, self._parameters, summary, notes)
+            with (
+                self._stopwatch.running() if self._stopwatch else nullcontext(),
+                coverage.running(summary, config.show_phase) if coverage else nullcontext(),
+                exposing_files_folder(self._work.path),
+                _pinned_drivers(config.options.backend),
+                _watching_old_outputs(config),
+            ):
+                backend.execute(settings, main)
+        except BaseException as error:
+            return self._conclude(error)
+        return self._conclude(None)
+
+    def _conclude(self, error: BaseException | None) -> FinishedRun:
+        """Write the results. An error that is no verdict is raised again after that."""
+        summary, options = self._summary, self._config.options
+        try:
+            if error is not None:
+                cause = error
+                if isinstance(error, BackendMissing) and not options.is_backend_chosen:
+                    cause = NotInstalled(error.message, help=error.help)
+                record_error(summary, self._notes, cause, self._config.declaration)
+        finally:
+            self._config.builds.release()
+            summary.wall = time.perf_counter() - self._began
+            summary.time_use = self._stopwatch.time_use() if self._stopwatch else None
+            run = write_run(self._work, options, FinishedRun(summary, self._notes), self._coverage)
+        if error is not None and not is_scenario_error(error):
+            raise error
+        return run
+
+
+def _settings_of(config: ScenarioConfig, seed: int, work: WorkFolder) -> Settings:
+    declaration, options = config.declaration, config.options
+    fault_kinds = frozenset(fault_kinds_in(declaration)) | options.strategy.prepared_faults
+    fault_kinds |= options.prepared_faults
+    if Feature.OVERLAPS in declaration.facts.features:
+        fault_kinds |= _kinds_for_overlaps(options.backend)
+    return Settings(
+        seed,
+        work.path,
+        options.coverage,
+        fault_kinds,
+        work.alias,
+        budget=_budget(),
+        allow_hosts=options.allow_hosts,
+        may_adopt=_may_adopt(declaration),
+        project=config.root,
+        links=work.path.parent,
+    )
 
 
 def _watching_old_outputs(config: ScenarioConfig) -> AbstractContextManager[None]:
@@ -182,28 +221,6 @@ def _watching_old_outputs(config: ScenarioConfig) -> AbstractContextManager[None
     if not runs_code_outside(config.declaration):
         return nullcontext()
     return forbidding_old_files(config.builds.withheld, config)
-
-
-def _collect_secrets(config: ScenarioConfig) -> None:
-    export_kept_secrets(config.root)
-    public = [str(config.output.absolute()), str(parent_of_private_folders())]
-    with suppress(OSError):
-        public.append((config.root / config.declaration.plan.source).read_text("utf-8", "replace"))
-    SECRETS.begin_scenario(public)
-    _add_private_files(config)
-
-
-def _add_private_files(config: ScenarioConfig) -> None:
-    # A search of the whole project would take longer than a small simulation.
-    is_real = not traits_of(config.options.backend).simulated
-    SECRETS.add(
-        private_values(
-            config.root,
-            config.plan_folder,
-            searches_below=is_real,
-            is_read_by_compose=lambda path: optional_parts.is_env_file_of_stack(config, path),
-        )
-    )
 
 
 def _pinned_drivers(backend: str) -> AbstractContextManager[None]:
@@ -222,27 +239,10 @@ def _kinds_for_overlaps(backend: str) -> set[str]:
     return {SQL_STATEMENTS}
 
 
-def _with_redacted_progress(config: ScenarioConfig) -> ScenarioConfig:
-    if (listener := config.options.progress) is None:
-        return config
-
-    def report(event: Any) -> None:
-        # The body of a scenario may name further variables while it runs.
-        redactor = SECRETS.redactor()
-        listener(redactor.data(event) if redactor else event)
-
-    return replace(config, options=replace(config.options, progress=report))
-
-
 def _coverage_of(
     declaration: ScenarioDeclaration, options: Options, folder: Path
 ) -> CoverageMeasurement | None:
-    if not options.coverage:
-        return None
-    # Imported late, because coverage.py would slow down every other scenario.
-    from planc_runtime.engine.coverage_measurement import CoverageMeasurement
-
-    return CoverageMeasurement(declaration, folder)
+    return CoverageMeasurement(declaration, folder) if options.coverage else None
 
 
 def _without_opt_in(backend: str) -> Excluded:

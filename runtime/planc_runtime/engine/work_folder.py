@@ -21,6 +21,7 @@ from planc_runtime.results.summary import FILE_NAME as SUMMARY
 
 _FILES_WITH_PATHS = (SUMMARY, RECORD, "events.jsonl", f"{COVERAGE}/**/*.json")
 """Logs keep their text, because other files have offsets into them."""
+_READY = ".ready"
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,9 +39,19 @@ class WorkFolder:
             changed = [each for each in files if each.is_file() and self._rewrite(each)]
         return self.path / SUMMARY in changed
 
+    def mark_ready(self) -> None:
+        """Note that the files are complete and masked. Another process may publish them."""
+        with writing(self.path):
+            (self.path / _READY).touch()
+
+    @property
+    def is_ready(self) -> bool:
+        return (self.path / _READY).exists()
+
     def publish(self) -> None:
         """Move the files to the output folder. They must be sealed. Raises CannotRun."""
         with writing(self.output):
+            (self.path / _READY).unlink(missing_ok=True)
             scenario_files.announce(self.output, self.path)
             names = (each for each in os.listdir(self.path) if each != scenario_files.LIST)
             # The summary comes last, so that a verdict always has its evidence.

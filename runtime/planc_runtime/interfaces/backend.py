@@ -30,6 +30,7 @@ from planc_runtime.interfaces.fault_rules import (
 )
 from planc_runtime.interfaces.node import Launch, Node
 from planc_vocabulary.run_budget import RunBudget
+lazy from planc_host.project_copy import ProjectCopy
 
 if TYPE_CHECKING:
     from planc_runtime.interfaces.setups import SetupStep
@@ -77,6 +78,8 @@ class Settings:
     """The root of the user's project. No node may change it, or any other file of the user."""
     links: Path | None = None
     """A folder above `directory` that the backend may fill with links to the project's files."""
+    copy: ProjectCopy | None = None
+    """The copy of the project in which a simulation works, on a host that cannot give it a view."""
 
 
 class FaultHandle(Protocol):

@@ -14,12 +14,12 @@ from collections.abc import Mapping
 from typing import Any
 
 from planc_host.ci_commands import DisarmedOutput
+from planc_host.network_mode_variable import LOOPBACK, REDIRECT, ROOT, USERNS
 from planc_runtime.errors import PlancError
 from planc_runtime.optional.backends.docker import engine_probe
 from planc_runtime.optional.backends.local.cluster_environment import ON_ANY_NETWORK
 from planc_runtime.optional.linux.detection import network_mode
 from planc_runtime.optional.linux.host_faults import feature_probe
-from planc_runtime.optional.linux.netns.rpc_server import LOOPBACK, REDIRECT, ROOT, USERNS
 from planc_runtime.optional.portable_doctor import as_text, parser, print_report, probe_engine
 
 _OF_KERNEL = re.compile(r"kernel has no|vDSO|architecture")

@@ -54,6 +54,10 @@ class KnownSecrets:
             self.logins.append(token)
             self.add([token])
 
+    def adopt(self, of_fork: KnownSecrets) -> None:
+        """Take over what a fork of this process has learned."""
+        vars(self).update(vars(of_fork))
+
     def redactor(self) -> Redactor:
         """Return a redactor for the secrets that are known by now. Do not add to it."""
         new, self._unindexed = self._unindexed, []

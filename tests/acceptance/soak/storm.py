@@ -24,8 +24,8 @@ from typing import NamedTuple
 
 from tests.acceptance.soak.counting import marked
 
+from planc_host.network_mode_variable import LOOPBACK
 from planc_runtime.optional.linux.detection import network_mode
-from planc_runtime.optional.linux.netns.rpc_server import LOOPBACK
 from support.running_scenarios import running_files
 
 ROOT = Path(__file__).parents[3]

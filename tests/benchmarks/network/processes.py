@@ -11,7 +11,7 @@ import traceback
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from planc_runtime.optional.linux.netns import namespaces
+from planc_host.system_calls import namespaces
 
 
 def apart(work: Callable[[], Any]) -> Any:

@@ -10,8 +10,9 @@ import sys
 import threading
 from pathlib import Path
 
+from planc_host.system_calls import namespaces
 from planc_runtime.interfaces.name_table import NameTable
-from planc_runtime.optional.linux.netns import dns_server, namespaces
+from planc_runtime.optional.linux.netns import dns_server
 from planc_runtime.optional.linux.netns.bridge import wait_until_up
 from planc_runtime.optional.linux.netns.rtnetlink import LOOPBACK, Interfaces
 from planc_runtime.sandbox_request import LAUNCHER, SandboxRequest

@@ -9,13 +9,11 @@ import sys
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import Any
 
-from planc_host.atomic_files import discard
 from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backends.sim import native_sockets
 from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.fault_handles import SimFaultHandle
 from planc_runtime.backends.sim.fault_injection import CAPABILITIES, FaultMixin
-from planc_runtime.backends.sim.file_view import FileView
 from planc_runtime.backends.sim.host import Host
 from planc_runtime.backends.sim.module_isolation import PrivateState
 from planc_runtime.backends.sim.network import Network
@@ -42,7 +40,8 @@ class SimWorld(FaultMixin, WatchedWorld):
     def __init__(self, settings: Settings, loop: SimLoop) -> None:
         self.settings = settings
         self.loop = loop
-        loop.files = FileView(settings.directory, settings.project)
+        if project := settings.copy.root if settings.copy else settings.project:
+            loop.project = os.path.realpath(project)
         loop.set_budget(settings.budget)
         self.seed = f"{settings.seed}"
         self.network = loop.network = Network(loop, self.seed)
@@ -186,7 +185,6 @@ class SimWorld(FaultMixin, WatchedWorld):
                 incarnation.dispose_leftovers()
         finally:
             sys.unraisablehook = before
-            discard(self.loop.files.store)
 
     # The following methods are used by SimNode.
 

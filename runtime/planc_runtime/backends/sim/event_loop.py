@@ -37,7 +37,6 @@ from planc_runtime.errors import NotSupported, OverBudget, PlancError
 from planc_vocabulary.run_budget import RunBudget
 
 if TYPE_CHECKING:
-    from planc_runtime.backends.sim.file_view import FileView
     from planc_runtime.backends.sim.network import Network
     from planc_runtime.backends.sim.user_code_timer import UserCodeTimer
 
@@ -62,7 +61,8 @@ class SimLoop(
     kernel: Process
     controller: Process
     network: Network
-    files: FileView
+    project: str | None = None
+    """The root of the project, as the nodes see it."""
     user_code_timer: UserCodeTimer | None = None
 
     def __init__(self) -> None:

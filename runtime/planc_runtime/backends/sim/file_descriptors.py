@@ -16,6 +16,7 @@ from typing import Any
 from planc_host.system_calls.descriptors import is_nameless
 from planc_host.system_calls.paths import IGNORES_LETTER_CASE
 from planc_runtime.backends.sim import blocking_retry_loops, file_calls
+from planc_runtime.backends.sim.disk import Disk
 from planc_runtime.backends.sim.file_durability_model import File
 from planc_runtime.backends.sim.io_steps import file_step
 from planc_runtime.backends.sim.process import Process
@@ -181,7 +182,6 @@ def descriptor_of(process: Process, number: int, *, syncing: bool = False) -> De
 @file_step(file_calls.opening)
 def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int:
     """Implement open(2), and record the file that it creates or truncates."""
-    path = _place_to_open(process, path, flags)
     if IGNORES_LETTER_CASE:
         _require_same_case(process, path)
     if not flags & WRITING_FLAGS:
@@ -202,19 +202,14 @@ def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int
         file = disk.created(number) if is_new else None
     if file is not None:
         file.modified = process.wall_now()
+    elif (project := process.loop.project) and _is_data_in(project, resolved(number), disk):
+        # A power cut leaves that file as it is, and so cannot test it.
+        disk.note_unmodelled(f"it writes to {path}, outside `{{node.data}}`")
     return int(number)
 
 
-def _place_to_open(process: Process, path: str, flags: int) -> str:
-    files, is_new = process.loop.files, flags & os.O_CREAT and flags & os.O_EXCL
-    follow = not is_new and not flags & os.O_NOFOLLOW
-    if not flags & WRITING_FLAGS:
-        return files.for_reading(path, follow=follow)
-    place = files.for_writing(path, follow=follow)
-    if files.is_copy_in_project(place):
-        # A power cut leaves that file as it is, and so cannot test it.
-        process.host.disk.note_unmodelled(f"it writes to {path}, outside `{{node.data}}`")
-    return place
+def _is_data_in(project: str, path: str, disk: Disk) -> bool:
+    return path.startswith(f"{project}/") and "/__pycache__/" not in path and not disk.holds(path)
 
 
 def _require_same_case(process: Process, path: str) -> None:

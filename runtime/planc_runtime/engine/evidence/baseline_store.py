@@ -7,7 +7,6 @@ baseline would let a system get slower without limit, in steps below the thresho
 
 from __future__ import annotations
 
-import contextlib
 import hashlib
 import json
 import os
@@ -15,6 +14,8 @@ import platform
 from math import nan
 from pathlib import Path
 
+from planc_host.atomic_files import write_atomically
+from planc_host.forked_call import in_parent
 from planc_host.system_calls.paths import text_or_empty
 from planc_host.system_calls.resources import usable_cpus
 from planc_runtime.backends.catalog import traits_of
@@ -65,14 +66,10 @@ class BaselineStore:
             "length": runs.length,
             "values": runs.values,
         }
-        temporary = self.path.with_suffix(f".{os.getpid()}")
         try:
-            self.path.parent.mkdir(parents=True, exist_ok=True)
-            temporary.write_text(json.dumps(data), encoding="utf-8")
-            temporary.replace(self.path)
+            # A simulation's own writes go to its private files.
+            in_parent(write_atomically, self.path, json.dumps(data))
         except OSError as error:
-            with contextlib.suppress(OSError):
-                temporary.unlink(missing_ok=True)
             return f"not kept as a baseline: {error.strerror}"
         return "kept as a baseline"
 

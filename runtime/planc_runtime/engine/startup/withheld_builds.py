@@ -6,7 +6,7 @@ import os
 from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, closing, contextmanager, nullcontext
 from pathlib import Path
-from typing import NamedTuple, Protocol
+from typing import NamedTuple
 
 from planc_host import optional_parts
 from planc_host.bundled_libraries import BUNDLED_FOLDER
@@ -19,13 +19,9 @@ from planc_runtime.plan.entities import Client
 from planc_runtime.plan.library_loader import declared
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_vocabulary.scenario_facts import Feature
+lazy from planc_host.file_view.withheld import WithheldChanges, compiled_forms
 
 _DELETE_OUTPUTS = "delete the outputs of your own build once, so that planc may write them"
-
-
-class _Store(Protocol):
-    def has_expired(self) -> bool: ...
-    def files(self) -> dict[str, str | None]: ...
 
 
 class Stores(NamedTuple):
@@ -119,12 +115,11 @@ def _old_files(name: str | None, root: Path) -> dict[str, str]:
         if Path(path).is_relative_to(repository)
         and os.path.isfile(path)
         and not os.path.islink(path)
-        for form in (path, *optional_parts.compiled_forms(path))
+        for form in (path, *compiled_forms(path))
     }
 
 
-def _store(name: str | None, root: Path) -> _Store | None:
+def _store(name: str | None, root: Path) -> WithheldChanges | None:
     if name is None or host_system() != LINUX:
         return None
-    store: _Store = optional_parts.withheld_changes(str(root.resolve()), name)
-    return store
+    return WithheldChanges(str(root.resolve()), name)

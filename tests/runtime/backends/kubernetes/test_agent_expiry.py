@@ -12,11 +12,11 @@ from collections.abc import Iterator
 
 import pytest
 
+from planc_host.system_calls import namespaces
 from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.optional.backends.kubernetes.faults import agent_session
 from planc_runtime.optional.backends.kubernetes.faults.agent_session import AgentError, AgentSession
 from planc_runtime.optional.backends.kubernetes.faults.link_rules import Host, LinkFault, link_ends
-from planc_runtime.optional.linux.netns import namespaces
 
 pytestmark = [
     pytest.mark.system,

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
@@ -25,21 +24,14 @@ def _names(process: Process, path: Any = None) -> list[Any]:
 
 
 def _entries(process: Process, given: Any) -> list[Any]:
-    """Return the sorted entries of a folder in the node's view, with paths like the given one."""
-    files, is_open = process.loop.files, isinstance(given, int)
-    folder = files.path_at(path_of(given)) if is_open else absolute_path(process, given)
-    spell = os.fsencode if isinstance(given, bytes) else str
-    changes, private = files.changes_in(folder)
-    with _scandir(spell(place := files.for_reading(folder))) as found:
-        entries = [each for each in found if os.fsdecode(each.name) not in private]
-    if private:
-        with _scandir(spell(changes)) as found:
-            entries += (each for each in found if os.fsdecode(each.name) in private)
-    entries.sort(key=lambda entry: entry.name)
-    is_plain = place == folder and not private and not any(e.is_symlink() for e in entries)
-    if is_plain and not is_open and os.path.isabs(given):
+    """Return the sorted entries of a folder, with paths like the given one."""
+    is_open = isinstance(given, int)
+    folder = path_of(given) if is_open else absolute_path(process, given)
+    with _scandir(os.fsencode(folder) if isinstance(given, bytes) else folder) as found:
+        entries: list[Any] = sorted(found, key=lambda entry: entry.name)
+    if folder == given:
         return entries
-    return [Entry(e, e.name if is_open else os.path.join(given, e.name), folder) for e in entries]
+    return [Entry(e, e.name if is_open else os.path.join(given, e.name)) for e in entries]
 
 
 def _fspath_or_fd(path: Any) -> Any:
@@ -72,25 +64,9 @@ class Listing:
 class Entry:
     """An `os.DirEntry` whose path begins with the path that the node passed."""
 
-    def __init__(self, true: os.DirEntry[Any], path: Any, folder: str) -> None:
+    def __init__(self, true: os.DirEntry[Any], path: Any) -> None:
         self._real = true
         self.path = path
-        self._location = f"{folder}/{os.fsdecode(true.name)}"
-
-    def _followed(self) -> Path | os.DirEntry[Any]:
-        """Only the view knows what is behind a link."""
-        return Path(self._location) if self._real.is_symlink() else self._real
-
-    def is_dir(self, *, follow_symlinks: bool = True) -> bool:
-        return (follow_symlinks or not self._real.is_symlink()) and self._followed().is_dir()
-
-    def is_file(self, *, follow_symlinks: bool = True) -> bool:
-        return (follow_symlinks or not self._real.is_symlink()) and self._followed().is_file()
-
-    def stat(self, *, follow_symlinks: bool = True) -> os.stat_result:
-        return (self._followed() if follow_symlinks else self._real).stat(
-            follow_symlinks=follow_symlinks
-        )
 
     def __fspath__(self) -> Any:
         return self.path

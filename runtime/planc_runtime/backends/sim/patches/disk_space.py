@@ -7,7 +7,7 @@ from typing import Any
 
 from planc_runtime.backends.sim.file_descriptors import descriptors
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.patches.path_operations import place_to_read
+from planc_runtime.backends.sim.patches.path_operations import absolute_path
 from planc_runtime.backends.sim.process import Process
 
 _BLOCK = 4096
@@ -26,7 +26,7 @@ def apply(patches: Patches) -> None:
 def _statvfs_path(process: Process, path: Any) -> os.statvfs_result:
     if isinstance(path, int):
         return _statvfs_descriptor(process, path)
-    absolute = place_to_read(process, path)
+    absolute = absolute_path(process, path)
     real_stats = _statvfs(absolute)
     return _statistics(process) if process.host.disk.holds(absolute) else real_stats
 

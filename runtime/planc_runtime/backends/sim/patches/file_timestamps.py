@@ -9,7 +9,7 @@ from planc_runtime.backends.sim.clock import EPOCH
 from planc_runtime.backends.sim.file_descriptors import descriptors
 from planc_runtime.backends.sim.file_durability_model import File
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.patches.path_operations import place_to_read, place_to_write
+from planc_runtime.backends.sim.patches.path_operations import absolute_path
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.real_filesystem import key_of
 
@@ -34,8 +34,7 @@ def _wrap_path_stat(name: str) -> Any:
     def stat(process: Process, path: Any, **where: Any) -> os.stat_result:
         if isinstance(path, int):
             return _fstat(process, path)
-        follow = where.get("follow_symlinks", name == "stat")
-        path = place_to_read(process, path, where.get("dir_fd"), follow=follow)
+        path = absolute_path(process, path, where.get("dir_fd"))
         found = real(path, **where)
         disk = process.host.disk
         return _timed(found, disk.known(key_of(found))) if disk.holds(path) else found
@@ -57,9 +56,8 @@ def _utime(
     ns: tuple[int, int] | None = None,
     **where: Any,
 ) -> None:
-    follow = where.get("follow_symlinks", True)
-    path = place_to_write(process, path, where.get("dir_fd"), follow=follow)
-    if isinstance(path, int) or process.loop.files.is_copy(path):
+    path = absolute_path(process, path, where.get("dir_fd"))
+    if isinstance(path, int) or not process.host.disk.holds(path):
         ns_keyword = {} if ns is None else {"ns": ns}
         _real["utime"](path, times, **ns_keyword, **where)
         return

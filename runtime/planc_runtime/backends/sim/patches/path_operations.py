@@ -1,7 +1,7 @@
 """Patches that route open, rename, link, unlink, mkdir and chdir through a simulated node's disk.
 
 A node's relative paths start in its data directory, and name changes are reported to the disk
-model. Any other file is reached through the scenario's `FileView`.
+model.
 """
 
 from __future__ import annotations
@@ -10,8 +10,7 @@ import builtins
 import errno
 import io
 import os
-import tempfile
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from functools import partial
 from typing import Any
 
@@ -40,14 +39,11 @@ from planc_runtime.backends.sim.real_filesystem import (
 )
 from planc_vocabulary.io_steps import Verb
 
-_READING = ("access", "readlink", "pathconf", "getxattr", "listxattr")
-_WRITING = (
-    "chmod", "lchmod", "chown", "lchown", "chflags", "lchflags", "mkfifo", "mknod", "setxattr",
-    "removexattr",
+_TAKING_A_PATH = (
+    "access", "readlink", "pathconf", "getxattr", "listxattr", "chmod", "lchmod", "chown", "lchown",
+    "chflags", "lchflags", "mkfifo", "mknod", "setxattr", "removexattr",
 )  # fmt: skip
-_OF_LINKS = frozenset({"readlink", "lchmod", "lchown", "lchflags", "mkfifo", "mknod"})
-"""These calls do not follow a link at the end of their path."""
-_DBM_SUFFIXES = {"dbm.gnu": (), "dbm.ndbm": (".db", ".dir", ".pag")}
+_DBM_MODULES = ("dbm.gnu", "dbm.ndbm")
 """The modules behind `shelve` whose C code opens files."""
 _RealFileIO = io.FileIO
 
@@ -66,26 +62,22 @@ def apply(patches: Patches) -> None:
         "unlink": _unlink,
         "remove": _unlink,
         "rmdir": _rmdir,
-        "fchmod": lambda process, fd, mode: real.chmod(place_to_write(process, fd), mode),
-        "fchown": lambda process, fd, uid, gid: real.chown(place_to_write(process, fd), uid, gid),
         "mkdir": _mkdir,
         "chdir": _chdir,
         "fchdir": lambda process, fd: _chdir(process, fd),
         "getcwd": _getcwd,
     }
-    for name in (*_READING, *_WRITING):
+    for name in _TAKING_A_PATH:
         if hasattr(real, name):
-            replaced[name] = _in_view(name)
+            replaced[name] = _from_nodes_folder(name)
     if listxattr := replaced.get("listxattr"):
         replaced["listxattr"] = lambda process, path=None, **keywords: listxattr(
             process, "." if path is None else path, **keywords
         )
     for name, simulated in replaced.items():
         patches.function(os, name, per_process(getattr(real, name), simulated, nodes_only=True))
-    temporary = per_process(tempfile.gettempdir, _temporary_folder, nodes_only=True)
-    patches.function(tempfile, "gettempdir", temporary)
-    for module, suffixes in _DBM_SUFFIXES.items():
-        patches.when_imported(module, partial(_patch_dbm, patches, suffixes))
+    for module in _DBM_MODULES:
+        patches.when_imported(module, partial(_patch_dbm, patches))
     patches.undo(descriptors.clear)
 
 
@@ -97,52 +89,19 @@ def absolute_path(process: Process, path: Any, dir_fd: int | None = None) -> Any
     if not text:
         return text
     if not text.startswith("/"):
-        folder = _getcwd(process) if dir_fd is None else process.loop.files.path_at(path_of(dir_fd))
+        folder = _getcwd(process) if dir_fd is None else path_of(dir_fd)
         text = f"{folder}/{text}"
     # Only the kernel can resolve `..` after a symbolic link.
     return text if "/.." in text else os.path.normpath(text)
 
 
-def place_to_read(
-    process: Process, path: Any, dir_fd: int | None = None, *, follow: bool = True
-) -> Any:
-    """Return the path or descriptor at which the kernel finds what a node names."""
-    if isinstance(path, int):
-        return path
-    return process.loop.files.for_reading(absolute_path(process, path, dir_fd), follow=follow)
-
-
-def place_to_write(
-    process: Process, path: Any, dir_fd: int | None = None, *, follow: bool = True
-) -> Any:
-    """Like `place_to_read`, before a change. A descriptor for reading can change a mode too."""
-    files = process.loop.files
-    if not isinstance(path, int):
-        return files.for_writing(absolute_path(process, path, dir_fd), follow=follow)
-    if not real.fstat(path).st_nlink or not (opened := path_of(path)).startswith("/"):
-        return path
-    return path if (place := files.for_writing(opened)) == opened else place
-
-
-def native_place(process: Process, name: Any, suffixes: Iterable[str]) -> str:
-    """Return the path for C code that writes a file, and others with suffixes beside it."""
-    path, files = absolute_path(process, name), process.loop.files
-    for suffix in suffixes:
-        files.for_writing(path + suffix)
-    return files.for_writing(path)
-
-
-def _patch_dbm(patches: Patches, suffixes: Iterable[str], module: Any) -> None:
+def _patch_dbm(patches: Patches, module: Any) -> None:
     real_open = module.open
 
-    def open_in_view(process: Process, name: Any, *args: Any) -> Any:
-        return real_open(native_place(process, name, suffixes), *args)
+    def open_for_node(process: Process, name: Any, *args: Any) -> Any:
+        return real_open(absolute_path(process, name), *args)
 
-    patches.set(module, "open", per_process(real_open, open_in_view, nodes_only=True))
-
-
-def _temporary_folder(process: Process) -> str:
-    return process.loop.files.temporary_folder()
+    patches.set(module, "open", per_process(real_open, open_for_node, nodes_only=True))
 
 
 def _getcwd(process: Process) -> str:
@@ -150,8 +109,8 @@ def _getcwd(process: Process) -> str:
 
 
 def _chdir(process: Process, path: Any) -> None:
-    place = path_of(path) if isinstance(path, int) else place_to_read(process, path)
-    process.cwd = process.loop.files.path_at(resolved(f"{place}/"))
+    folder = path_of(path) if isinstance(path, int) else absolute_path(process, path)
+    process.cwd = resolved(f"{folder}/")
 
 
 def _open(
@@ -236,8 +195,8 @@ def _note_external(number: int) -> None:
 
 
 def _renaming(process: Process, src: Any, dst: Any, **dir_fds: Any) -> FileCall | None:
-    old = place_to_read(process, src, dir_fds.get("src_dir_fd"), follow=False)
-    new = place_to_read(process, dst, dir_fds.get("dst_dir_fd"), follow=False)
+    old = absolute_path(process, src, dir_fds.get("src_dir_fd"))
+    new = absolute_path(process, dst, dir_fds.get("dst_dir_fd"))
     return file_calls.on_name(Verb.RENAMES, old, new)
 
 
@@ -252,8 +211,8 @@ def _unlinking(process: Process, path: Any, *, dir_fd: int | None = None) -> Fil
 
 @file_step(_renaming)
 def _rename(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
-    old = process.loop.files.for_moving(absolute_path(process, src, dir_fds.get("src_dir_fd")))
-    new = process.loop.files.for_moving(absolute_path(process, dst, dir_fds.get("dst_dir_fd")))
+    old = absolute_path(process, src, dir_fds.get("src_dir_fd"))
+    new = absolute_path(process, dst, dir_fds.get("dst_dir_fd"))
     with process.host.disk.renaming(old, new):
         unlink_before_rename(old, new)
         real.rename(old, new, **dir_fds)
@@ -261,10 +220,8 @@ def _rename(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
 
 @file_step(_linking)
 def _link(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
-    # A write through the new name would change the file.
-    follow = dir_fds.get("follow_symlinks", True)
-    old = place_to_write(process, src, dir_fds.get("src_dir_fd"), follow=follow)
-    new = place_to_write(process, dst, dir_fds.get("dst_dir_fd"), follow=False)
+    old = absolute_path(process, src, dir_fds.get("src_dir_fd"))
+    new = absolute_path(process, dst, dir_fds.get("dst_dir_fd"))
     with process.host.disk.renaming(new):
         real.link(old, new, **dir_fds)
 
@@ -272,40 +229,38 @@ def _link(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
 @file_step(_linking)
 def _symlink(process: Process, src: Any, dst: Any, *args: Any, **dir_fds: Any) -> None:
     """Create a symbolic link. The target is unchanged, because it is relative to the link."""
-    new = place_to_write(process, dst, dir_fds.get("dir_fd"), follow=False)
+    new = absolute_path(process, dst, dir_fds.get("dir_fd"))
     with process.host.disk.renaming(new):
         real.symlink(src, new, *args, **dir_fds)
 
 
 @file_step(_unlinking)
 def _unlink(process: Process, path: Any, *, dir_fd: int | None = None) -> None:
-    name = place_to_write(process, path, dir_fd, follow=False)
+    name = absolute_path(process, path, dir_fd)
     with process.host.disk.renaming(name):
         real.unlink(name)
 
 
 @file_step(_unlinking)
 def _rmdir(process: Process, path: Any, *, dir_fd: int | None = None) -> None:
-    folder = absolute_path(process, path, dir_fd)
-    name = process.loop.files.for_removing(folder)
+    name = absolute_path(process, path, dir_fd)
     with process.host.disk.renaming(name):
         real.rmdir(name)
 
 
 def _mkdir(process: Process, path: Any, mode: int = 0o777, *, dir_fd: int | None = None) -> None:
-    name, disk = place_to_write(process, path, dir_fd, follow=False), process.host.disk
+    name, disk = absolute_path(process, path, dir_fd), process.host.disk
     if disk.holds(name) and status(name) is None:
         disk.require_space(1, 0)
     real.mkdir(name, mode)
     disk.made_folder(name)
 
 
-def _in_view(name: str) -> Callable[..., Any]:
-    call, locate = getattr(real, name), place_to_write if name in _WRITING else place_to_read
+def _from_nodes_folder(name: str) -> Callable[..., Any]:
+    call = getattr(real, name)
 
-    def in_view(process: Process, path: Any, *args: Any, **keywords: Any) -> Any:
-        follow = keywords.get("follow_symlinks", name not in _OF_LINKS)
-        place = locate(process, path, keywords.get("dir_fd"), follow=follow)
-        return call(os.fsencode(place) if isinstance(path, bytes) else place, *args, **keywords)
+    def simulated(process: Process, path: Any, *args: Any, **keywords: Any) -> Any:
+        whole = absolute_path(process, path, keywords.get("dir_fd"))
+        return call(os.fsencode(whole) if isinstance(path, bytes) else whole, *args, **keywords)
 
-    return in_view
+    return simulated

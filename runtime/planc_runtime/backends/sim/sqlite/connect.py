@@ -7,13 +7,12 @@ from typing import Any
 from urllib.parse import quote, unquote, urlsplit
 
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.patches.path_operations import native_place
+from planc_runtime.backends.sim.patches.path_operations import absolute_path
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.sqlite.vfs import NAME, installed
 
 _URI = 6
 """The position of `uri` among the positional arguments after the database."""
-_JOURNALS = ("-journal", "-wal", "-shm")
 
 
 def apply(patches: Patches) -> None:
@@ -58,7 +57,7 @@ def _unmodelled_fallback(real: Any) -> Any:
         if name.startswith("file:"):
             name = _native_uri(name, process)
         elif name and not name.startswith(":"):
-            name = native_place(process, name, _JOURNALS)
+            name = absolute_path(process, name)
             process.host.disk.unseen.add(os.path.basename(name))
         return real(name, *args, **keywords)
 
@@ -70,12 +69,12 @@ def _as_uri(name: str) -> str:
 
 
 def _native_uri(uri: str, process: Process) -> str:
-    """Make a URI that SQLite opens by itself name the node's view of the file."""
+    """Make a URI that SQLite opens by itself start in the node's working directory."""
     parts = urlsplit(uri)
     is_in_memory = not {"mode=memory", "vfs=memdb"}.isdisjoint(parts.query.split("&"))
     if is_in_memory or parts.path in ("", ":memory:"):
         return uri
-    return f"{_as_uri(native_place(process, unquote(parts.path), _JOURNALS))}?{parts.query}"
+    return f"{_as_uri(absolute_path(process, unquote(parts.path)))}?{parts.query}"
 
 
 def _simulated_uri(uri: str, process: Process) -> str:

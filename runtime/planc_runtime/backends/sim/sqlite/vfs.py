@@ -156,7 +156,7 @@ def _open(_: Any, name: bytes | None, file: Any, flags: int, out: Any) -> int | 
     descriptor = Descriptor(process, opened)
     if name is None or flags & _DELETE_ON_CLOSE:
         with disk.renaming(path):
-            _real["unlink"](process.loop.files.for_writing(path, follow=False))
+            _real["unlink"](path)
     database = _files[number] = DatabaseFile(process, path, opened, descriptor)
     database.new_journal = bool(flags & _CREATE and flags & _JOURNALS)
     file.contents.number = number
@@ -175,9 +175,8 @@ def _delete(_: Any, name: bytes, sync_folder: int) -> None:
 
 @file_step(lambda process, path: file_calls.on_name(Verb.REMOVES, path))
 def _unlink(process: Process, path: str) -> None:
-    place = process.loop.files.for_writing(path, follow=False)
-    with process.host.disk.renaming(place):
-        _real["unlink"](place)
+    with process.host.disk.renaming(path):
+        _real["unlink"](path)
 
 
 @file_step(lambda process, folder: file_calls.on_file(Verb.SYNCS, folder))
@@ -188,12 +187,12 @@ def _sync_folder(process: Process, folder: str) -> None:
 
 def _access(_: Any, name: bytes, flags: int, out: Any) -> None:
     """Check for a file. As in SQLite's default VFS, an empty file counts as missing."""
-    place = _process().loop.files.for_reading(os.fsdecode(name))
+    path = os.fsdecode(name)
     try:
-        exists = _real["stat"](place).st_size > 0
+        exists = _real["stat"](path).st_size > 0
     except OSError:
         exists = False
-    out[0] = exists if flags == 0 else _real["access"](place, os.R_OK | os.W_OK)
+    out[0] = exists if flags == 0 else _real["access"](path, os.R_OK | os.W_OK)
 
 
 def _full_path(_: Any, name: bytes, capacity: int, out: int) -> int | None:

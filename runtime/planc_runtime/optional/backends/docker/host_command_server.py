@@ -15,7 +15,7 @@ import socket
 from collections.abc import Callable
 from typing import NoReturn
 
-from planc_runtime.optional.linux.netns import namespaces
+from planc_host.system_calls import namespaces
 from planc_runtime.optional.linux.process import libc, process_tree_signals
 
 SOCKET = "commands.sock"

@@ -13,13 +13,13 @@ from itertools import product
 from pathlib import Path
 from typing import Any
 
+from planc_host.system_calls import namespaces
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.fault_rules import Pairs
 from planc_runtime.optional.backends.docker import host_commands, host_image_builder, netns_server
 from planc_runtime.optional.backends.docker.engine_client import EngineClient, explain
 from planc_runtime.optional.backends.docker.ownership_labels import Labels
 from planc_runtime.optional.container_engine.network_privileges import CAPABILITIES
-from planc_runtime.optional.linux.netns import namespaces
 from planc_runtime.optional.linux.netns.bridge import NETWORK, NETWORK6
 from planc_runtime.optional.linux.netns.network import TESTER, NetnsNetwork
 from planc_runtime.optional.linux.netns.network_capabilities import NetworkMode

@@ -9,12 +9,12 @@ from pathlib import Path
 from typing import Any
 
 from planc_host.atomic_files import discard
+from planc_host.file_view import package_bytecode
 from planc_host.output_folders import SANDBOX_STORE
 from planc_runtime.backend_support.inspection_server import InspectionServer
 from planc_runtime.backend_support.node_inspection import InspectedNode
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.sandboxes import SandboxHolder
-from planc_runtime.optional.backends.local import package_bytecode
 from planc_runtime.optional.linux.netns.rpc_client import NetnsClient, NetnsError
 
 

@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any, Protocol
 
+from planc_host.network_mode_variable import LOOPBACK, REDIRECT
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Placement
@@ -19,7 +20,6 @@ from planc_runtime.optional.linux.loopback.address_ranges import AddressRange
 from planc_runtime.optional.linux.netns.network import NetnsNetwork
 from planc_runtime.optional.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.optional.linux.netns.rpc_client import NetnsClient
-from planc_runtime.optional.linux.netns.rpc_server import LOOPBACK, REDIRECT
 from planc_runtime.optional.linux.proxy.network import RedirectNetwork
 from planc_runtime.optional.linux.supervisor.client import SupervisorClient, SupervisorConfig
 

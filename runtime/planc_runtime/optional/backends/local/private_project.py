@@ -64,7 +64,7 @@ class PrivateProject:
         if self.view is not None:
             return self.view.holder(withheld)
         if self._copy is not None and withheld is not None and not self._has_withheld:
-            from planc_runtime.optional.linux.netns.file_view.withheld import restore_in_copy
+            from planc_host.file_view.withheld import restore_in_copy
 
             restore_in_copy(self._copy, withheld)
             self._has_withheld = True

@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 from typing import Any
 
+from planc_host.network_mode_variable import ROOT
 from planc_runtime.optional.linux.detection import network_mode
 from planc_runtime.optional.linux.host_faults import feature_probe
-from planc_runtime.optional.linux.netns.rpc_server import ROOT
 
 
 def probe() -> dict[str, Any]:

@@ -12,7 +12,8 @@ import time
 from collections.abc import Callable, Iterator
 from functools import cached_property
 
-from planc_runtime.optional.linux.netns import namespaces, tcp_reset
+from planc_host.system_calls import namespaces
+from planc_runtime.optional.linux.netns import tcp_reset
 from planc_runtime.optional.linux.netns.bridge import Bridge
 from planc_runtime.optional.linux.netns.port_filter import CUT_TO, PortFilter
 from planc_runtime.optional.linux.netns.reply_cuts import ReplyCuts

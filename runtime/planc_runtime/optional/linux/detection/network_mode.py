@@ -16,13 +16,13 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from planc_host.network_mode_variable import LOOPBACK, REDIRECT, ROOT, USERNS
 from planc_host.network_mode_variable import VARIABLE as VARIABLE
 from planc_host.platform_support import with_backend
+from planc_host.system_calls import namespaces
 from planc_runtime.errors import CannotRun
 from planc_runtime.optional.linux.detection.network_setup_hints import remedies
-from planc_runtime.optional.linux.netns import namespaces
 from planc_runtime.optional.linux.netns.network_capabilities import NetworkMode
-from planc_runtime.optional.linux.netns.rpc_server import LOOPBACK, REDIRECT, ROOT, USERNS
 
 _PACKAGE_ROOT = Path(__file__).resolve().parents[4]
 _BOOTSTRAP_CODE = (

@@ -15,10 +15,11 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
+from planc_host.file_view import overlay
+from planc_host.network_mode_variable import REDIRECT
 from planc_runtime.optional.linux.detection.link_trials import CLIENT, PAIR, LinkTrials
 from planc_runtime.optional.linux.netns.bridge import BACKOFF, Bridge
-from planc_runtime.optional.linux.netns.file_view import overlay
-from planc_runtime.optional.linux.netns.rpc_server import REDIRECT, enter_namespaces
+from planc_runtime.optional.linux.netns.rpc_server import enter_namespaces
 from planc_runtime.optional.linux.proxy import feature_probe as redirect
 
 

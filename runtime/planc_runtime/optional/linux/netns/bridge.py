@@ -17,7 +17,8 @@ import time
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from planc_runtime.optional.linux.netns import link_table, namespaces, nftables
+from planc_host.system_calls import namespaces
+from planc_runtime.optional.linux.netns import link_table, nftables
 from planc_runtime.optional.linux.netns.rtnetlink import LOOPBACK, Interfaces
 
 NETWORK = ipaddress.ip_network("10.77.0.0/16")

@@ -11,7 +11,8 @@ import os
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
-from planc_runtime.optional.linux.netns import dns_server, namespaces
+from planc_host.system_calls import namespaces
+from planc_runtime.optional.linux.netns import dns_server
 
 _HOSTS = "/etc/hosts"
 _NSSWITCH = "/etc/nsswitch.conf"

@@ -10,7 +10,8 @@ import socket
 import struct
 from collections.abc import Mapping
 
-from planc_runtime.optional.linux.netns import namespaces, nftables
+from planc_host.system_calls import namespaces
+from planc_runtime.optional.linux.netns import nftables
 from planc_runtime.optional.linux.netns.bridge import INTERFACE, Bridge
 
 LOCALHOST = "127.0.0.1"

@@ -13,7 +13,7 @@ import os
 import select
 import socket
 
-from planc_runtime.optional.linux.netns import namespaces
+from planc_host.system_calls import namespaces
 from planc_runtime.optional.linux.netns.rpc_client import NetnsClient
 from planc_runtime.optional.linux.syscalls import seccomp, syscall_sets
 from planc_runtime.optional.linux.syscalls.seccomp import Call

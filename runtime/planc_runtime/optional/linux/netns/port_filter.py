@@ -11,7 +11,8 @@ import struct
 from collections import Counter
 from collections.abc import Iterable
 
-from planc_runtime.optional.linux.netns import namespaces, nftables
+from planc_host.system_calls import namespaces
+from planc_runtime.optional.linux.netns import nftables
 from planc_runtime.optional.linux.netns.bridge import Bridge
 
 Entry = tuple[str, str, str, int]

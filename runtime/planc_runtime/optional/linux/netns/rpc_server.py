@@ -16,25 +16,23 @@ import socket
 from functools import cached_property
 from typing import Any, NamedTuple
 
+from planc_host.file_view import builder
+from planc_host.network_mode_variable import USERNS
+from planc_host.system_calls import namespaces
 from planc_runtime.interfaces.name_table import NameTable
 from planc_runtime.optional.linux.netns import (
     dns_server,
     hosts_files,
     json_packets,
-    namespaces,
     tcp_reset,
 )
 from planc_runtime.optional.linux.netns.bridge import INTERFACE, Bridge, Pair
-from planc_runtime.optional.linux.netns.file_view import builder
 from planc_runtime.optional.linux.netns.native_socket_redirection import NativeSocketHandler
 from planc_runtime.optional.linux.netns.port_filter import Entry, PortFilter
 from planc_runtime.optional.linux.netns.probe_socket import open_probe_socket
 from planc_runtime.optional.linux.netns.reply_cuts import ReplyCuts
 from planc_runtime.optional.linux.netns.silent_cuts import SilentCuts
 from planc_runtime.optional.linux.netns.traffic_steering import PortLink, Steering
-
-USERNS, ROOT, REDIRECT, LOOPBACK = "userns", "root", "redirect", "loopback"
-"""The names of the network modes."""
 
 
 class WithDescriptors(NamedTuple):

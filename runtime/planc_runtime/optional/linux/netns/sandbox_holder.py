@@ -16,12 +16,12 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import NoReturn
 
+from planc_host.file_view.builder import FileView
+from planc_host.file_view.changes import Change
+from planc_host.file_view.withheld import WithheldChanges, restore
+from planc_host.system_calls import namespaces
 from planc_host.system_calls.parent_death import die_with_parent
 from planc_runtime.interfaces.sandboxes import SandboxHolder
-from planc_runtime.optional.linux.netns import namespaces
-from planc_runtime.optional.linux.netns.file_view.builder import FileView
-from planc_runtime.optional.linux.netns.file_view.changes import Change
-from planc_runtime.optional.linux.netns.file_view.withheld import WithheldChanges, restore
 from planc_runtime.optional.linux.process import libc
 
 

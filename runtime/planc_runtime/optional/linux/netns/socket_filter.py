@@ -5,7 +5,7 @@ from __future__ import annotations
 import socket
 import struct
 
-from planc_runtime.optional.linux.netns.namespaces import address_of
+from planc_host.system_calls.namespaces import address_of
 
 MARK = 0xFFFF_F000 + 20
 """The offset that stands for a packet's mark (SKF_AD_MARK)."""

@@ -14,7 +14,8 @@ import struct
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
-from planc_runtime.optional.linux.netns import namespaces, reset_segments
+from planc_host.system_calls import namespaces
+from planc_runtime.optional.linux.netns import reset_segments
 from planc_runtime.optional.linux.netns.netlink import DUMP, Netlink
 from planc_runtime.optional.linux.netns.rtnetlink import packed_address
 

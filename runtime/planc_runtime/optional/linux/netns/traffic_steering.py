@@ -21,8 +21,9 @@ import sys
 from collections.abc import Iterable
 from typing import Any
 
+from planc_host.system_calls import namespaces
 from planc_host.system_calls.parent_death import die_with_parent
-from planc_runtime.optional.linux.netns import json_packets, namespaces, nftables
+from planc_runtime.optional.linux.netns import json_packets, nftables
 from planc_runtime.optional.linux.netns.bridge import BRIDGE, INTERFACE, Bridge, Host, Pair
 from planc_runtime.optional.linux.netns.ethernet_frames import STEERED
 from planc_runtime.optional.linux.netns.userspace_ethernet_switch import Switch

@@ -21,15 +21,15 @@ from functools import cache
 from pathlib import Path
 
 from planc_host.atomic_files import write_atomically
-from planc_host.output_folders import BUILD_OUTPUTS, is_cache_folder, repository_of
-from planc_runtime.optional.linux.netns.file_view.changes import (
+from planc_host.file_view.changes import (
     Change,
     fingerprint,
     is_folder,
     was_written,
     with_journals,
 )
-from planc_runtime.optional.linux.netns.file_view.withheld import WithheldChanges
+from planc_host.file_view.withheld import WithheldChanges
+from planc_host.output_folders import BUILD_OUTPUTS, is_cache_folder, repository_of
 
 _ELF, _SQLITE = b"\x7fELF", b"SQLite format 3"
 _SHARED_CACHE = ".cache"

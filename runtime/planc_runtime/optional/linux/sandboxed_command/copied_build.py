@@ -13,9 +13,9 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from planc_host.atomic_files import discard
+from planc_host.file_view.changes import ChangeReader
+from planc_host.file_view.withheld import WithheldChanges, restore_in_copy
 from planc_host.project_copy import ProjectCopy
-from planc_runtime.optional.linux.netns.file_view.changes import ChangeReader
-from planc_runtime.optional.linux.netns.file_view.withheld import WithheldChanges, restore_in_copy
 from planc_runtime.sandbox_request import SandboxRequest
 
 

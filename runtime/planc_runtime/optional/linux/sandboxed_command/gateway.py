@@ -17,7 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from functools import partial
 
-from planc_runtime.optional.linux.netns import namespaces
+from planc_host.system_calls import namespaces
 from planc_runtime.optional.linux.netns.bridge import INTERFACE, wait_until_up
 from planc_runtime.optional.linux.netns.rtnetlink import LOOPBACK, Interfaces
 

@@ -17,16 +17,17 @@ from pathlib import Path
 from typing import NoReturn
 
 from planc_host.atomic_files import discard
+from planc_host.file_view import builder
+from planc_host.file_view.changes import ChangeReader
+from planc_host.file_view.mount_table import MountTable
+from planc_host.network_mode_variable import USERNS
 from planc_host.output_folders import BUILD_OUTPUTS, BUILD_RECORDS
+from planc_host.system_calls import namespaces
 from planc_host.system_calls.parent_death import die_with_parent
 from planc_runtime.errors import CannotRun
 from planc_runtime.optional.linux.detection import network_mode
-from planc_runtime.optional.linux.netns import namespaces, sandbox_holder
-from planc_runtime.optional.linux.netns.file_view import builder
-from planc_runtime.optional.linux.netns.file_view.changes import ChangeReader
-from planc_runtime.optional.linux.netns.file_view.mount_table import MountTable
+from planc_runtime.optional.linux.netns import sandbox_holder
 from planc_runtime.optional.linux.netns.localhost_forwarding import LOCALHOST
-from planc_runtime.optional.linux.netns.rpc_server import USERNS
 from planc_runtime.optional.linux.process import libc, process_tree_signals
 from planc_runtime.optional.linux.sandboxed_command import copied_build, download_policy
 from planc_runtime.optional.linux.sandboxed_command.build_outputs import BuildOutputs

@@ -17,14 +17,10 @@ import socket
 import sys
 from typing import NoReturn
 
+from planc_host.network_mode_variable import LOOPBACK, REDIRECT
 from planc_runtime.optional.linux.host_faults import feature_probe
 from planc_runtime.optional.linux.host_faults.feature_probe import ProbeResult
-from planc_runtime.optional.linux.netns.rpc_server import (
-    LOOPBACK,
-    REDIRECT,
-    NetnsServer,
-    enter_namespaces,
-)
+from planc_runtime.optional.linux.netns.rpc_server import NetnsServer, enter_namespaces
 from planc_runtime.optional.linux.process import libc, process_tree_signals
 from planc_runtime.optional.linux.supervisor.json_lines import LineBuffer, Message, Outbox, encode
 from planc_runtime.optional.linux.supervisor.node_supervisor import NodeSupervisor

@@ -22,11 +22,12 @@ _COMMON = ("planc_runtime.optional.kubernetes.agent_container", f"{_PACKAGE}.ses
 _MODULES = {
     "network": (
         *_COMMON,
+        "planc_host.system_calls.namespaces",
         "planc_runtime.backend_support.packet_delay_threshold",
         *(
             f"planc_runtime.optional.linux.netns.{name}"
             for name in (
-                "netlink", "nftables", "rtnetlink", "namespaces", "ethernet_frames", "tcp_segments",
+                "netlink", "nftables", "rtnetlink", "ethernet_frames", "tcp_segments",
                 "socket_filter", "reset_segments", "tcp_reset", "link_impairment",
             )
         ),

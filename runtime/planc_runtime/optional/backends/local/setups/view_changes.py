@@ -9,9 +9,9 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from planc_host.atomic_files import discard
+from planc_host.file_view import overlay
+from planc_host.file_view.changes import Change, is_folder
 from planc_runtime.optional.backends.local.setups.packed_tree import NotCopyable
-from planc_runtime.optional.linux.netns.file_view import overlay
-from planc_runtime.optional.linux.netns.file_view.changes import Change, is_folder
 
 _INDEX = "index.json"
 _OF_PARTIAL_COPIES = (".overlay.redirect", ".overlay.metacopy")

@@ -16,10 +16,11 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import accumulate, dropwhile
 from typing import NamedTuple, NoReturn
 
-from planc_runtime.optional.linux.netns import namespaces
-from planc_runtime.optional.linux.netns.file_view import overlay
-from planc_runtime.optional.linux.netns.file_view.layer_store import LayerStore
-from planc_runtime.optional.linux.netns.file_view.mount_table import MountTable, is_below
+from planc_host.file_view import overlay
+from planc_host.file_view.layer_store import LayerStore
+from planc_host.file_view.mount_table import MountTable, is_below
+from planc_host.system_calls import namespaces
+from planc_host.system_calls.forks import fork_quietly
 
 _OF_KERNEL = ("/proc", "/sys", "/dev")
 _SHARED_MEMORY = "/dev/shm"
@@ -41,8 +42,14 @@ class FileView(NamedTuple):
     store: int
     ipc: int
     """System V objects outlive their programs as files do, so the view has its own."""
+    user: int
+    """The user namespace that owns the view."""
     layers: dict[str, str]
     """The folder with the changes below each mount point, relative to `store`."""
+
+    @property
+    def descriptors(self) -> tuple[int, ...]:
+        return self.namespace, self.root, self.store, self.ipc, self.user
 
     def enter(self) -> None:
         """Move this process into the view. Raises OSError."""
@@ -50,33 +57,38 @@ class FileView(NamedTuple):
         namespaces.enter(self.namespace, os.CLONE_NEWNS)
 
 
-def create(store: str, real: str, project: str, *, redirects: bool = True) -> FileView:
+def create(
+    store: str, real: str, project: str, *, redirects: bool = True, as_user: bool = False
+) -> FileView:
     """Build a view. Raises OSError, also if the project or the home directory cannot be shown.
 
     `real` is the folder that stays as it is, and `store` is a new folder in it for the changes.
-    Neither path may have links. For `redirects`, see `overlay.without_redirects`.
+    Neither path may have links. For `redirects`, see `overlay.without_redirects`. With `as_user`,
+    the view gets a new user namespace, which a process must join before it can enter the view.
     """
     named = (project, os.path.expanduser("~"), os.environ.get("TMPDIR", "/tmp"))
     needed = [os.path.realpath(each) for each in named if os.access(each, os.R_OK | os.X_OK)]
     receiver, sender = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     with receiver:
         with sender:
-            if not (child := os.fork()):
-                _build_and_send(lambda: _build(store, real, needed, redirects), sender)
-        reply, descriptors, _, _ = socket.recv_fds(receiver, _MAX_REPLY, 4)
+            if not (child := fork_quietly()):
+                _build_and_send(lambda: _build(store, real, needed, redirects), as_user, sender)
+        reply, descriptors, _, _ = socket.recv_fds(receiver, _MAX_REPLY, 5)
     os.waitpid(child, 0)
     if not descriptors:
         raise OSError(*json.loads(reply or '[0, "its builder was terminated"]'))
-    namespace, root, kept, ipc = descriptors
-    return FileView(namespace, root, kept, ipc, json.loads(reply))
+    namespace, root, kept, ipc, user = descriptors
+    return FileView(namespace, root, kept, ipc, user, json.loads(reply))
 
 
-def _build_and_send(build: Callable[[], FileView], to: socket.socket) -> NoReturn:
+def _build_and_send(build: Callable[[], FileView], as_user: bool, to: socket.socket) -> NoReturn:
     try:
+        if as_user:
+            namespaces.enter_user_namespace()
         namespaces.private_mounts()
         namespaces.unshare(os.CLONE_NEWIPC)
         view = build()
-        socket.send_fds(to, [json.dumps(view.layers).encode()], view[:4])
+        socket.send_fds(to, [json.dumps(view.layers).encode()], view.descriptors)
     except OSError as error:
         to.send(json.dumps([error.errno, error.strerror, error.filename]).encode())
     finally:
@@ -122,6 +134,7 @@ class _Builder:
             os.open(self._root, os.O_PATH),
             os.open(self._store, os.O_PATH),
             os.open("/proc/self/ns/ipc", os.O_RDONLY),
+            os.open("/proc/self/ns/user", os.O_RDONLY),
             self._layers,
         )
         namespaces.replace_root(self._root)

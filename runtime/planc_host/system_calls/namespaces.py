@@ -13,6 +13,7 @@ import contextlib
 import ctypes
 import os
 import socket
+import struct
 from collections.abc import Iterator
 
 _MS_BIND, _MS_REC, _MS_PRIVATE = 4096, 16384, 1 << 18
@@ -22,7 +23,7 @@ _LOCKED_FLAGS = _MS_NOSUID | _MS_NODEV | _MS_NOEXEC
 """The flags that a user namespace must repeat when it changes a mount, with the same bits
 as in statvfs.
 """
-_CAP_SYS_ADMIN = 21
+_CAP_SYS_ADMIN, _CAPABILITY_VERSION_3 = 21, 0x20080522
 
 _libc = ctypes.CDLL(None, use_errno=True)
 
@@ -95,6 +96,12 @@ def enter_user_namespace() -> None:
     _write("/proc/self/setgroups", "deny")
     _write("/proc/self/uid_map", f"{uid} {uid} 1")
     _write("/proc/self/gid_map", f"{gid} {gid} 1")
+
+
+def drop_capabilities() -> None:
+    """Give up the capabilities that a process has after it has joined a user namespace."""
+    header = ctypes.create_string_buffer(struct.pack("=Ii", _CAPABILITY_VERSION_3, 0))
+    _check(_libc.capset(header, bytes(24)), "capset")
 
 
 def private_mounts() -> None:

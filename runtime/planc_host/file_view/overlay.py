@@ -6,7 +6,7 @@ import contextlib
 import errno
 import os
 
-from planc_runtime.optional.linux.netns import namespaces
+from planc_host.system_calls import namespaces
 
 CHANGES = "changes"
 """The subfolder of a layer that has the new and changed files."""

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 
-from planc_runtime.optional.linux.netns.file_view.changes import Change
+from planc_host.file_view.changes import Change
 
 
 def keep(layers: Mapping[str, Path]) -> None:

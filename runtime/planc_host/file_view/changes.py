@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
 from planc_host.atomic_files import discard
-from planc_runtime.optional.linux.netns.file_view import overlay
+from planc_host.file_view import overlay
 
 _JOURNALS = ("-wal", "-shm", "-journal", ".wal")
 """The suffixes of the files that belong to the state of an embedded database beside them."""

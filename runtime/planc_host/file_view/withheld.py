@@ -19,9 +19,9 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from planc_host.atomic_files import discard, write_atomically
+from planc_host.file_view.changes import Change, fingerprint, is_folder
 from planc_host.output_folders import BUILD_OUTPUTS
 from planc_host.project_copy import ProjectCopy
-from planc_runtime.optional.linux.netns.file_view.changes import Change, fingerprint, is_folder
 
 _INDEX = "index.json"
 _UNUSED_SECONDS = 7 * 24 * 3600

@@ -6,8 +6,8 @@ import itertools
 import os
 from functools import cached_property
 
-from planc_runtime.optional.linux.netns import namespaces
-from planc_runtime.optional.linux.netns.file_view import overlay
+from planc_host.file_view import overlay
+from planc_host.system_calls import namespaces
 
 _MEMORY = "memory"
 _MEMORY_SIZE = "256m"

@@ -1,0 +1,99 @@
+"""A simulated run in a fork that has private files, and that ends with the run.
+
+Nothing that a node leaves behind in the interpreter can reach the user's files later: its exit
+handlers, finalizers and threads end with the fork.
+"""
+
+import importlib
+import sys
+from collections.abc import Callable
+from contextlib import ExitStack, suppress
+from dataclasses import replace
+from functools import partial
+from typing import NamedTuple
+
+from planc_host import OWN_PACKAGES
+from planc_host.forked_call import ForkDied, call_in_fork, in_parent
+from planc_runtime.engine.isolation.private_files import PrivateFiles, private_files
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.summary.finished_run import FinishedRun
+from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.backend import Backend, Settings
+from planc_runtime.results.known_secrets import SECRETS, KnownSecrets
+from planc_vocabulary.phrases import CutLists
+
+type Execution = Callable[[ScenarioConfig, Settings], FinishedRun]
+
+_wanted: list[str] = []
+"""The modules that the last fork had to import, and that the next one should find loaded."""
+
+
+class NotIsolated(CannotRun):
+    """The simulation's process could not begin, or has died. It has written no results."""
+
+
+class _Learned(NamedTuple):
+    """What the session needs from a run besides its result, however that run has ended."""
+
+    secrets: KnownSecrets
+    whole_lists: dict[str, str]
+    modules: list[str]
+
+
+def run_isolated(
+    execute: Execution, config: ScenarioConfig, settings: Settings, backend: Backend
+) -> FinishedRun:
+    """Return or raise what `execute` does. Raises NotIsolated."""
+    _import_wanted()
+    callbacks = [each for each in (config.options.progress,) if each is not None]
+    with ExitStack() as stack:
+        try:
+            files = stack.enter_context(private_files(settings, config.root))
+        except OSError as error:
+            raise NotIsolated(
+                f"cannot copy the project for its nodes: {error}",
+                help="free some disk space, or see `planc doctor` for a way without a copy",
+            ) from None
+        try:
+            return call_in_fork(partial(_run, execute, config, files), callbacks=callbacks)
+        except ForkDied as end:
+            raise NotIsolated(
+                f"the process of the simulation ended with {end}",
+                help="if C code of a node has crashed it, run the scenario on `local`",
+            ) from None
+
+
+def _run(execute: Execution, config: ScenarioConfig, files: PrivateFiles) -> FinishedRun:
+    loaded, cut = set(sys.modules), CutLists()
+    try:
+        settings = files.enter()
+    except OSError as error:
+        raise NotIsolated(f"cannot give the simulation its private files: {error}") from None
+    if (listener := config.options.progress) is not None:
+        options = replace(config.options, progress=lambda event: in_parent(listener, event))
+        config = replace(config, options=options)
+    try:
+        with cut.collecting():
+            return execute(config, settings)
+    finally:
+        modules = [name for name in list(sys.modules) if name not in loaded and _is_common(name)]
+        in_parent(_learn, _Learned(SECRETS, cut.whole, modules))
+
+
+def _learn(learned: _Learned) -> None:
+    SECRETS.adopt(learned.secrets)
+    for short, whole in learned.whole_lists.items():
+        CutLists.note(short, whole)
+    _wanted.extend(learned.modules)
+
+
+def _is_common(module: str) -> bool:
+    """Return whether a module is safe to import outside the view, because it is not the user's."""
+    package = module.partition(".")[0]
+    return package in OWN_PACKAGES or package in sys.stdlib_module_names
+
+
+def _import_wanted() -> None:
+    while _wanted:
+        with suppress(Exception):
+            importlib.import_module(_wanted.pop())

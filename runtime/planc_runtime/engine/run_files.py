@@ -1,0 +1,38 @@
+"""The files with the results of a run, as they are written into its private folder."""
+
+from planc_runtime.engine.judge.docket import Docket
+from planc_runtime.engine.options import Options
+from planc_runtime.engine.record.stored_record import write_record
+from planc_runtime.engine.scenario_folder import (
+    remove_data,
+    writing,
+)
+from planc_runtime.engine.secret_masking import mask_run
+from planc_runtime.engine.summary.finished_run import FinishedRun
+from planc_runtime.engine.work_folder import WorkFolder
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+lazy from planc_runtime.engine.coverage_measurement import CoverageMeasurement
+
+
+def write_run(
+    work: WorkFolder, options: Options, run: FinishedRun, coverage: CoverageMeasurement | None
+) -> FinishedRun:
+    """Leave the folder ready to be published, and return the run as it is stored there."""
+    summary, notes, folder = run.summary, run.notes, work.path
+    with writing(folder):
+        summary.write(folder)
+        if not (options.verdict_only and summary.verdict is ScenarioVerdict.PASSED):
+            write_record(notes.docket.record, folder)
+    # The notes outlive the run, and must not keep its history in memory.
+    notes.docket, notes.provisional = Docket(), []
+    # Only the logs of a further stack are kept, so its data need not be searched for secrets.
+    if summary.verdict is ScenarioVerdict.PASSED or options.stack > 1:
+        remove_data(folder)
+    was_masked = mask_run(folder, notes)
+    if coverage is not None:
+        # The record has no secrets, and a redacted path would no longer name its file.
+        with writing(folder):
+            coverage.store()
+    has_changed = work.rewrite_paths() or was_masked
+    work.mark_ready()
+    return FinishedRun(ScenarioSummary.read(folder), notes) if has_changed else run
