@@ -76,6 +76,8 @@ class ResultKind(StrEnum):
     KEY_NEVER_FOUND = "key_never_found"
     SESSION_LOST = "session_lost"
     UNDECODABLE = "undecodable"
+    HINDERED = "hindered"
+    """A program met a difference between its private files and those of a plain host."""
     NOT_REPRODUCED = "not_reproduced"
     """A run was stopped before it wrote a shared file, and its repetition did not write one."""
     UNCONFIRMED_FINDING = "unconfirmed_finding"

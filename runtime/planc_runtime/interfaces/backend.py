@@ -423,6 +423,18 @@ class ReportsUnsupported(Protocol):
 
 
 @runtime_checkable
+class IsolatesFiles(Protocol):
+    """A world whose private files can behave differently from those of a plain host."""
+
+    def hindrances(self) -> Sequence[str]:
+        """Return a clause for each such difference that a program has met so far.
+
+        Each names the isolation, the path and a remedy, and rests on what the kernel did. Any of
+        them makes every failure of the run inconclusive. A run that passes is not asked.
+        """
+
+
+@runtime_checkable
 class SeedsHosts(Protocol):
     def seed_host(self, name: str, stream: str) -> None:
         """Draw the latencies of a host from a named stream, so that renaming it changes nothing."""

@@ -9,6 +9,7 @@ import sys
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import Any
 
+from planc_host.file_view import hindrances
 from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backends.sim import native_sockets
 from planc_runtime.backends.sim.event_loop import SimLoop
@@ -74,6 +75,10 @@ class SimWorld(FaultMixin, WatchedWorld):
     def refused(self) -> Sequence[NotSupported]:
         self._refuse_real_sockets(None)
         return self.loop.refused
+
+    def hindrances(self) -> Sequence[str]:
+        """See `IsolatesFiles`."""
+        return hindrances.noted()
 
     def _refuse_real_sockets(self, node: str | None) -> None:
         if self.incarnations and native_sockets.real_sockets() - self.real_sockets:

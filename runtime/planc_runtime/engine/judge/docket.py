@@ -223,6 +223,17 @@ class Docket:
 
         return list(doubted_failures(self.findings, closed, self.record))
 
+    def _doubt_all_failures(self, hindrances: Sequence[str]) -> None:
+        """The system may be healthy on a plain host, so none of its failures counts."""
+        failed = [each for each in self.findings if each.verdict.result is Result.FAILED]
+        for each in failed:
+            doubt = replace(each.verdict, result=Result.INCONCLUSIVE)
+            self._findings[each.number] = replace(each, verdict=doubt)
+        if self.ending is Ending.FAILED_STEP:
+            self.ending, self.because = Ending.COMPLETED, None
+        if any(each.result is not Result.PASSED for each in self.findings):
+            self.reasons += (Reason(kind=ResultKind.HINDERED, text=each) for each in hindrances)
+
     def _close(self, closed: Closed) -> None:
         for number in self._stated.keys() - self._findings.keys():
             verdict = Verdict(Result.INCONCLUSIVE, "the scenario ended before it was judged")
@@ -235,6 +246,8 @@ class Docket:
                 self.because = f"{each.heading.line}: {each.shown.measured}"
         if closed.exits:
             self._judge_exits(closed.exits)
+        if closed.hindrances:
+            self._doubt_all_failures(closed.hindrances)
         self.reasons += RunDoubts(self.record, self.findings).reasons(closed)
         self.excuses |= dict.fromkeys(unread_clocks(self.record.faults))
         self.has_all_results = True

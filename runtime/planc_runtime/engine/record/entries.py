@@ -331,6 +331,8 @@ class Closed:
     """The lines that must hold with any faults."""
     first_claims: tuple[tuple[str, int], ...]
     """For the line of each fault, the first number of a claim after its first step."""
+    hindrances: tuple[str, ...] = ()
+    """See `IsolatesFiles`."""
 
 
 @dataclass(frozen=True, slots=True)

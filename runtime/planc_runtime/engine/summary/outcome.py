@@ -37,9 +37,11 @@ from planc_runtime.engine.summary.load_errors import (
 from planc_runtime.engine.summary.verdict_text import refusal
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
+from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.backend import (
     HasRemarks,
     HasWeakerModes,
+    IsolatesFiles,
     ReportsBreakage,
     ReportsUnsupported,
 )
@@ -94,6 +96,8 @@ class ScenarioOutcome:
             return self.summarize()
         self.observer.check_exits()
         if not docket.can_conclude:
+            if docket.ending is Ending.ERROR:
+                docket.remark(*self._hindrances())
             return self.summarize()
         if docket.ending is Ending.UNSUPPORTED:
             docket.remark(f"the rest was skipped: {docket.because}")
@@ -143,7 +147,15 @@ class ScenarioOutcome:
             is_partial=notes.is_partial,
             invariants=tuple(k for k, each in notes.claims.items() if each is Strength.INVARIANT),
             first_claims=tuple((each, notes.results_before.get(each, 0)) for each in of_faults),
+            hindrances=self._hindrances(),
         )
+
+    def _hindrances(self) -> tuple[str, ...]:
+        docket, world = self.recorder.docket, self.topology.world
+        is_clean = docket.ending is Ending.UNDECIDED and not self.exits.all
+        if is_clean and all(each.result is Result.PASSED for each in docket.findings):
+            return ()
+        return tuple(world.hindrances()) if isinstance(world, IsolatesFiles) else ()
 
     def _untested_replacements(self) -> Iterable[Reason]:
         if not any(isinstance(each.node, PodNode) for each in self.topology.nodes()):

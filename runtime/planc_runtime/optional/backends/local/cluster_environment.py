@@ -152,6 +152,10 @@ class LocalWorld(InterceptedWorld):
         """See `HasWeakerModes`."""
         return network_mode.weakness(network_mode.select())
 
+    def hindrances(self) -> Sequence[str]:
+        """See `IsolatesFiles`."""
+        return list(self._supervisor.hindrances)
+
     async def create_node(self, name: str, ports: dict[str, int]) -> LocalNode:
         return self.node(self.place(name, ports))
 

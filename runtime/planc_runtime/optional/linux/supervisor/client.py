@@ -31,6 +31,8 @@ _ROOT = Path(__file__).resolve().parents[4]
 _VOCABULARY_ROOT = Path(planc_vocabulary.__file__).resolve().parents[1]
 
 _SUPERVISOR_GONE = "its supervisor process was terminated externally"
+_MOST_HINDRANCES = 3
+"""One decides the verdict, and a load would add another with each request."""
 
 _START = (
     "import sys; sys.path.insert(0, sys.argv.pop(1)); sys.path.append(sys.argv.pop(1));"
@@ -107,6 +109,8 @@ class SupervisorClient:
         """The reason for each missing host fault capability."""
         self.seat: Message | None = None
         """The `folder` of the run's seat and its `own` directories, if programs are guarded."""
+        self.hindrances: dict[str, None] = {}
+        """The first differences from a plain file system that programs have met."""
         self._loop = asyncio.get_running_loop()
         self._ready: asyncio.Future[None] = self._loop.create_future()
         self._reader = self._loop.create_task(self._read())
@@ -296,6 +300,8 @@ class SupervisorClient:
         match message.get("event"):
             case "started":
                 incarnation.started.set_result(Started(message["pid"], message["node_supervisor"]))
+            case "hindered" if len(self.hindrances) < _MOST_HINDRANCES:
+                self.hindrances[message["text"]] = None
             case "refused":
                 del self._incarnations[incarnation.key]
                 incarnation.started.set_exception(CannotRun(message["reason"]))

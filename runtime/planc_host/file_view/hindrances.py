@@ -1,0 +1,17 @@
+"""The differences from a plain file system that the nodes of this process have met.
+
+A simulation has a process of its own, so the list begins and ends with one run.
+"""
+
+_MOST = 3
+"""One decides the verdict, and a load would add another with each request."""
+_met: dict[str, None] = {}
+
+
+def note(clause: str) -> None:
+    if len(_met) < _MOST:
+        _met[clause] = None
+
+
+def noted() -> list[str]:
+    return list(_met)
