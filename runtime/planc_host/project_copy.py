@@ -43,8 +43,9 @@ class ProjectCopy:
         # With a project in /app, neither /srv/app nor redis://app is a path of it.
         self._paths = re.compile(rf"(?<![\w.-])(?<!:/)(?:{paths})(?![\w.-])")
 
-    def make(self) -> None:
-        """Copy the project as it is now. Raises OSError."""
+    def make(self, *, is_linked: Callable[[Path], bool] = lambda folder: False) -> None:
+        """Copy the project as it is now, with links in place of some folders. Raises OSError."""
+        self._is_linked = is_linked
         if self.project == self.project.parent:
             raise OSError(errno.EINVAL, "it is the whole file system")
         self.root.parent.mkdir(parents=True, exist_ok=True)
@@ -96,7 +97,10 @@ class ProjectCopy:
             shutil.copyfile(entry.path, target)
             _imitate(target, entry.stat())
         elif entry.is_dir() and not self._is_left_out(entry.path):
-            self._copy_folder(entry.path, target)
+            if self._is_linked(Path(entry.path)):
+                os.symlink(entry.path, target)
+            else:
+                self._copy_folder(entry.path, target)
 
     def _link_target(self, link: str) -> str:
         """A link into the project leads into the copy, and any other leads where it did."""

@@ -15,7 +15,9 @@ from contextlib import suppress
 from types import FrameType
 from typing import Any, TextIO
 
+from planc_host.forked_call import in_parent
 from planc_host.system_calls.processes import is_in_foreground
+from planc_runtime.lanes import leave_lane
 from planc_runtime.session_request import TERMINAL_VARIABLE
 
 _HANDOVER_TIMEOUT = 10.0
@@ -40,6 +42,7 @@ def terminal() -> tuple[TextIO, TextIO] | None:
 
 
 def _terminal() -> tuple[TextIO, TextIO] | None:
+    leave_lane()
     # The workers of pytest-xdist would all use the terminal at once.
     if "PYTEST_XDIST_WORKER" in os.environ:
         return None
@@ -60,13 +63,22 @@ def _acquire_foreground(descriptor: int) -> bool:
         if is_in_foreground(descriptor):
             return True
         if os.environ.get(TERMINAL_VARIABLE) and DebuggerState.request_terminal is not None:
-            DebuggerState.request_terminal()
+            in_parent(_request_terminal)
             # No signal announces the move to the foreground, so this polls.
             for _ in range(int(_HANDOVER_TIMEOUT / _POLL_INTERVAL)):
                 if is_in_foreground(descriptor):
                     return True
                 threading.Event().wait(_POLL_INTERVAL)
     return False
+
+
+def _request_terminal() -> None:
+    assert DebuggerState.request_terminal is not None
+    DebuggerState.request_terminal()
+
+
+def _note_inspection() -> None:
+    DebuggerState.inspected = True
 
 
 class Debugger(pdb.Pdb):
@@ -116,6 +128,6 @@ def inspect_frame(frame: FrameType, message: str) -> bool:
     debugger = Debugger(*found)
     debugger.message(message)
     debugger.reset()
-    DebuggerState.inspected = True
+    in_parent(_note_inspection)
     debugger.interaction(frame, None)
     return True

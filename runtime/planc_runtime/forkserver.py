@@ -35,6 +35,7 @@ from planc_host.startup_tuning import ONCE_OPTION, postpone_collections
 from planc_host.system_calls.messages import receive_with_descriptors
 from planc_host.system_calls.processes import STOP_SIGNALS
 from planc_runtime.session_request import REQUEST_OPTION, ForkRequest, SessionRequest
+lazy from planc_runtime.backends.sim.backend import SimBackend
 
 PRELOADED = (
     "pytest",
@@ -121,7 +122,8 @@ class ForkServer:
     def _fork_session(self, descriptors: list[int]) -> bool:
         """Fork, and return whether this is the child."""
         output, status_pipe, *others = descriptors
-        preload_node_packages()
+        SimBackend().warm_up()
+        gc.freeze()
         process = os.fork()
         if process:
             os.write(status_pipe, b"%d\n" % process)
@@ -182,8 +184,6 @@ def _renumber_descriptors(descriptors: list[int], numbers: list[int]) -> None:
 
 def prepare() -> None:
     """Import everything that sessions need, and let them share compiled code."""
-    from planc_runtime.backends.sim.code_cache import CODE_CACHE
-    from planc_runtime.backends.sim.stdlib_patching import install
     from planc_runtime.checkers.measures.registry import implementations
     from planc_runtime.report.html import compile_templates
     from planc_runtime.results.json_record import build_validators
@@ -197,9 +197,7 @@ def prepare() -> None:
     compile_templates()
     build_validators()
     implementations()
-    # Installing the simulator's patches once imports the modules that it patches.
-    with install():
-        CODE_CACHE.share()
+    SimBackend().warm_up()
 
 
 def _preload_pytest_plugins() -> None:
@@ -213,20 +211,6 @@ def _preload_pytest_plugins() -> None:
 def pytest_unconfigure() -> None:
     """Hide all objects from pytest's last collections, which would copy every page of the fork."""
     gc.freeze()
-
-
-def preload_node_packages() -> None:
-    """Import the well-known packages that the simulated nodes of earlier sessions imported.
-
-    These packages hold no observable state, so a session finds them as a second scenario would.
-    """
-    from planc_runtime.backends.sim.code_cache import CODE_CACHE
-
-    for name in CODE_CACHE.wanted():
-        if name not in sys.modules:
-            with contextlib.suppress(Exception):
-                importlib.import_module(name)
-                gc.freeze()
 
 
 def _session_request(arguments: list[str]) -> SessionRequest:

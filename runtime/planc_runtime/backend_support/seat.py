@@ -18,6 +18,7 @@ from typing import ClassVar
 
 from planc_host.system_calls import locks
 from planc_runtime.errors import CannotRun
+from planc_runtime.lanes import leave_lane
 
 _HAS_HOST, _EVICTED, _ACCOMPANIED = "has-host", "evicted", "accompanied"
 _CAUSE, _VIOLATED, _INTERRUPTIBLE = "cause", "violated", "interruptible"
@@ -195,6 +196,7 @@ class Seat:
 
 def require_host(reason: str, *, is_certain: bool = False) -> None:
     """Call this before anything that neighbours could see. Raises CannotRun after an eviction."""
+    leave_lane()
     seat = Seat.current
     if seat is None or (not is_certain and seat.tolerates(reason)):
         return

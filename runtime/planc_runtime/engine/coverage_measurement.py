@@ -8,13 +8,13 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import contextmanager, nullcontext, suppress
+from contextlib import closing, contextmanager, nullcontext, suppress
 from functools import lru_cache
 from pathlib import Path
 from types import ModuleType
 from unittest import mock
 
-from coverage import Coverage, inorout
+from coverage import Coverage, CoverageData, inorout
 
 from planc_host.platform_support import where
 from planc_host.process_variables import RUNNER_NAME_VARIABLE
@@ -54,11 +54,18 @@ class CoverageMeasurement:
         self._folder = folder
         self._record: ScenarioCoverage | None = None
 
+    def survey_project(self) -> None:
+        """List the project's sources now, so that the forks of simulations share that work."""
+        _settings_of(_tree_of(_root_and_module(self._declaration)[0]))
+
     @contextmanager
     def running(
-        self, summary: ScenarioSummary, show_phase: Callable[[Phase], None]
+        self, summary: ScenarioSummary, show_phase: Callable[[Phase], None], copy: Path | None
     ) -> Iterator[None]:
-        """Measure the nodes that run in the block, and then convert their data."""
+        """Measure the nodes that run in the block, and then convert their data.
+
+        `copy` is the root of the project's copy, if simulated nodes run in one.
+        """
         in_process = traits_of(summary.backend).simulated
         tree = _tree_of(_root_and_module(self._declaration)[0])
         folders, settings = service_folders(self._declaration), _settings_of(tree)
@@ -68,7 +75,7 @@ class CoverageMeasurement:
         is_traced = in_process and folders
         has_commands = summary.backend in _MEASURING_BACKENDS
         with (
-            self._traced(tree, folders, settings) if is_traced else nullcontext(),
+            self._traced(tree, folders, settings, copy) if is_traced else nullcontext(),
             measuring_commands(self._folder / FOLDER) if has_commands else nullcontext(),
         ):
             yield
@@ -90,18 +97,20 @@ class CoverageMeasurement:
 
     @contextmanager
     def _traced(
-        self, tree: SourceTree, folders: list[str], settings: MeasurementSettings
+        self, tree: SourceTree, folders: list[str], settings: MeasurementSettings, copy: Path | None
     ) -> Iterator[None]:
         root, module = (path.resolve() for path in _root_and_module(self._declaration))
         (self._folder / FOLDER).mkdir(exist_ok=True)
         # `include` is used because `source` would search the whole project after each scenario.
-        places = [*map(Path, folders), *(each.resolve() for each in project_path(root))]
+        searched = (_moved(str(each.resolve()), copy, root) for each in project_path(copy or root))
+        patterns = list(_patterns(tree, map(Path, (*folders, *searched))))
+        patterns += (_moved(each, root, copy) for each in tuple(patterns) if copy)
         installed = (f"*/site-packages/{each}/*" for each in settings.python_packages)
         coverage = Coverage(
             data_file=str(self._folder / FOLDER / ".coverage.sim"),
             config_file=False,
             branch=True,
-            include=[*_patterns(tree, places), *installed],
+            include=[*patterns, *installed],
             omit=[f"{each}/*" for each in own_folders()],
             context=self._folder.name,
             check_preimported=False,
@@ -118,12 +127,24 @@ class CoverageMeasurement:
                 coverage.stop()
                 coverage.save()
         recorded = coverage.get_data()
+        if copy is not None:
+            with closing(CoverageData(no_disk=True)) as of_copy:
+                of_copy.update(recorded)
+                recorded.erase()
+                recorded.update(of_copy, map_path=lambda name: _moved(name, copy, root))
         # Test modules and the Python files next to a plan are run by the scenario, not by nodes.
         tests = {module.parent, (root / self._declaration.plan.source).parent} - {root}
         recorded.purge_files([
             name for name in recorded.measured_files()
             if name == str(module) or (_is_under(name, tests) and not _is_under(name, folders))
         ])  # fmt: skip
+
+
+def _moved(path: str, old: Path | None, new: Path | None) -> str:
+    """Return the path that is below `new` as this one is below `old`, or else this one."""
+    if old is None or new is None or not Path(path).is_relative_to(old):
+        return path
+    return str(new / Path(path).relative_to(old))
 
 
 def _patterns(tree: SourceTree, places: Iterable[Path]) -> Iterator[str]:

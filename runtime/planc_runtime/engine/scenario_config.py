@@ -107,6 +107,8 @@ class ScenarioConfig:
     follows_each_write: bool = False
     """True if an earlier run has shown that the writes of `explore together` may have jobs."""
     fallback: TriggerFallback | None = field(default=None, kw_only=True, compare=False)
+    copy: Path | None = field(default=None, kw_only=True)
+    """The root of the project's copy, in a simulation on a host that cannot give it a view."""
 
     @property
     def strategy(self) -> Strategy:
@@ -127,6 +129,10 @@ class ScenarioConfig:
     @property
     def root(self) -> Path:
         """The project root, to which the plan's path and the services' folders are relative."""
+        return self.copy or self.real_root
+
+    @property
+    def real_root(self) -> Path:
         location = self.declaration.plan.location
         module = Path(location.file) if location else Path.cwd() / "module.py"
         return project_root(module, self.declaration.plan.source)

@@ -153,6 +153,8 @@ class _Run:
             self._stopwatch = Stopwatch()
             self._stopwatch.announce(Phase.START)
         allow_many_descriptors()
+        if self._coverage is not None:
+            self._coverage.survey_project()
         return backend, _settings_of(config, summary.seed, self._work)
 
     def _execute(self, backend: Backend, config: ScenarioConfig, settings: Settings) -> FinishedRun:
@@ -164,7 +166,9 @@ class _Run:
             main = partial(_run_in_world, config, self._parameters, summary, notes)
             with (
                 self._stopwatch.running() if self._stopwatch else nullcontext(),
-                coverage.running(summary, config.show_phase) if coverage else nullcontext(),
+                coverage.running(summary, config.show_phase, config.copy)
+                if coverage
+                else nullcontext(),
                 exposing_files_folder(self._work.path),
                 _pinned_drivers(config.options.backend),
                 _watching_old_outputs(config),

@@ -15,6 +15,7 @@ from collections import Counter
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import PurePosixPath
+from typing import NamedTuple
 
 from planc_runtime.interfaces.io_steps import StepPattern
 from planc_runtime.plan.actions import AtStep, Fault
@@ -27,17 +28,41 @@ _RARE_SHARE = 0.1
 """Under load, a rare step comes at most this often for each request, or only a few times."""
 
 
+class Neighbour(NamedTuple):
+    """A step of the same nodes as the one that a trigger names."""
+
+    moment: Moment
+    verb: Verb
+    label: str
+    occurrence: int
+
+
+class Move(NamedTuple):
+    step: Neighbour | None
+    """None is the end of the statement's block."""
+    text: str
+    """The fault at that step."""
+
+
+class Miss(NamedTuple):
+    """A fault whose own step never came. It is plain data, because it leaves a run's process."""
+
+    text: str
+    moves: list[Move]
+    """The most similar step comes first."""
+
+
 @dataclass
 class TriggerFallback:
     """What one run does with the triggers of a scenario, and what it learns about them."""
 
-    steps: Mapping[SourceLocation | None, AtStep | None] = field(default_factory=dict)
-    """The steps that replace those of some statements. None is the end of the statement's block."""
-    neighbours: dict[Fault, list[AtStep | None]] = field(default_factory=dict)
-    """The steps to try for each fault whose own never came, the most similar first."""
+    moves: Mapping[SourceLocation | None, Move] = field(default_factory=dict)
+    """The steps that replace those of some statements."""
+    misses: dict[SourceLocation | None, Miss] = field(default_factory=dict)
 
     def moved(self, fault: Fault) -> Fault:
-        return replace(fault, trigger=self.steps.get(fault.location, fault.trigger))
+        move = self.moves.get(fault.location)
+        return fault if move is None else _at(fault, move.step)
 
     def note_miss(
         self,
@@ -54,10 +79,18 @@ class TriggerFallback:
         """
         if (named := fault.trigger) is None:
             return
-        steps: list[AtStep | None] = [*_neighbours(fault.kind, named, label, seen, copies)]
-        # The body of a scenario creates new statements in each run.
-        self.neighbours = {k: v for k, v in self.neighbours.items() if k.location != fault.location}
-        self.neighbours[fault] = [None] if has_started and not seen else steps
+        steps: list[Neighbour | None] = [*_neighbours(fault.kind, named, label, seen, copies)]
+        steps = [None] if has_started and not seen else steps
+        moves = [Move(each, _at(fault, each).describe()) for each in steps]
+        self.misses[fault.location] = Miss(fault.describe(), moves)
+
+
+def _at(fault: Fault, step: Neighbour | None) -> Fault:
+    if step is None or fault.trigger is None:
+        return replace(fault, trigger=None)
+    subject = fault.trigger.subject
+    trigger = AtStep(step.moment, step.verb, step.label, subject, occurrence=step.occurrence)
+    return replace(fault, trigger=trigger)
 
 
 def _is_related(own: StepPattern, verb: Verb, label: str) -> bool:
@@ -78,7 +111,7 @@ def _neighbours(
     own_label: str,
     seen: Mapping[StepPattern, int],
     copies: Collection[str],
-) -> list[AtStep]:
+) -> list[Neighbour]:
     counts: Counter[tuple[Verb, str]] = Counter()
     for pattern, count in seen.items():
         counts[pattern.verb, pattern.label] += count
@@ -101,13 +134,12 @@ def _neighbours(
     similar.sort(key=lambda each: (each[0] is not named.verb, counts[each]))
     wanted = named.occurrence if isinstance(named.occurrence, int) else 1
     return [
-        AtStep(
+        Neighbour(
             # A node that goes down after each step leaves every state, including the last.
             Moment.AFTER if kind in HEALED_BY_START and verb is not named.verb else named.moment,
             verb,
             label,
-            named.subject,
-            occurrence=min(wanted, counts[verb, label]),
+            min(wanted, counts[verb, label]),
         )
         for verb, label in similar
     ]

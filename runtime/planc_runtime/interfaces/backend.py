@@ -30,7 +30,6 @@ from planc_runtime.interfaces.fault_rules import (
 )
 from planc_runtime.interfaces.node import Launch, Node
 from planc_vocabulary.run_budget import RunBudget
-lazy from planc_host.project_copy import ProjectCopy
 
 if TYPE_CHECKING:
     from planc_runtime.interfaces.setups import SetupStep
@@ -78,8 +77,6 @@ class Settings:
     """The root of the user's project. No node may change it, or any other file of the user."""
     links: Path | None = None
     """A folder above `directory` that the backend may fill with links to the project's files."""
-    copy: ProjectCopy | None = None
-    """The copy of the project in which a simulation works, on a host that cannot give it a view."""
 
 
 class FaultHandle(Protocol):
@@ -159,6 +156,14 @@ class Backend(Protocol):
 
 
 # --- optional capabilities ---
+
+
+@runtime_checkable
+class WarmsUp(Protocol):
+    """A simulated backend. Each of its runs is in a fork, whose imports and caches end with it."""
+
+    def warm_up(self) -> None:
+        """Do in the session's process what each fork would repeat. No code of the user may run."""
 
 
 @runtime_checkable

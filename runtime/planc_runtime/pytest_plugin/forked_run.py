@@ -12,7 +12,6 @@ import signal
 import sys
 import tempfile
 import traceback
-import warnings
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
@@ -20,7 +19,7 @@ from typing import IO, NamedTuple
 
 import pytest
 
-from planc_host.system_calls.parent_death import die_with_parent
+from planc_host.system_calls.forks import fork_quietly
 from planc_runtime.engine.options import Options
 from planc_runtime.pytest_plugin.execution import (
     folder_of,
@@ -126,15 +125,9 @@ class ForkedRun:
 def fork(work: Callable[[], None]) -> int:
     session = os.getpid()
     try:
-        with warnings.catch_warnings():
-            # The warning is about the session's watchdog, which only waits for a pipe.
-            warnings.simplefilter("ignore", DeprecationWarning)
-            process = os.fork()
-        if not process:
-            die_with_parent()
-            if os.getppid() == session:
-                work()
-                os._exit(0)
+        if not (process := fork_quietly()):
+            work()
+            os._exit(0)
         return process
     finally:
         # Not even an interrupt may return the fork to pytest.

@@ -1,6 +1,6 @@
 """Forks of the session that run simulated scenarios ahead of their tests, one on each idle CPU.
 
-A lane takes one scenario after another, so its fork and its imports are paid for once. The tests
+A lane takes one scenario after another, so its imports are paid for once. The tests
 keep their order, and each waits for its result. From the first scenario that a lane cannot finish,
 the session runs everything itself, so no result differs from that of a run in sequence.
 """
@@ -19,7 +19,6 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from pathlib import Path
 from typing import IO
 
 import pytest
@@ -27,13 +26,12 @@ from _pytest.warnings import catch_warnings_for_item
 
 import planc_runtime.engine.run
 import planc_runtime.pytest_plugin.project_patches  # noqa: F401  (once, and not in each lane)
+from planc_host.forked_call import INTERRUPT
 from planc_host.host_load import HostLoad
-from planc_host.private_folders import private_paths
 from planc_host.startup_tuning import resume_collections
 from planc_host.system_calls.processes import STOP_SIGNALS
-from planc_runtime.backends.sim.code_cache import CODE_CACHE
-from planc_runtime.backends.sim.host_guard import HostGuard, sees_all_loaded_code
-from planc_runtime.backends.sim.stdlib_patching import install
+from planc_runtime.backends.sim.backend import SimBackend
+from planc_runtime.lanes import Lane
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_runtime.pytest_plugin.execution import (
     RESULT_AHEAD,
@@ -51,10 +49,6 @@ from planc_vocabulary.scenario_facts import Feature
 _TICKET = struct.Struct("=I")
 _MEMORY_OF_A_LANE = 1 << 30
 _BEGAN, _PROGRESS, _ENDED = range(3)
-_INTERRUPT = signal.SIGUSR1
-"""Lanes ignore the signals to the session's group, so that each interrupt reaches one run once."""
-_NO_SEAT = Path(os.devnull, "seats", "lane")
-"""A run that asks for the whole host writes here, and the guard then ends its lane."""
 
 
 @dataclass(eq=False)
@@ -90,8 +84,6 @@ class SimulationLanes:
         if count < 2:
             return
         _prepare_once()
-        if not sees_all_loaded_code():
-            return
         # Without room for a file or a process, the session does the work.
         try:
             self._tickets = tempfile.TemporaryFile()  # noqa: SIM115
@@ -134,7 +126,7 @@ class SimulationLanes:
             if not is_done:
                 for lane in self._lanes.values():
                     is_awaited = awaited is not None and lane.running is awaited
-                    os.kill(lane.process, _INTERRUPT if is_awaited else signal.SIGKILL)
+                    os.kill(lane.process, INTERRUPT if is_awaited else signal.SIGKILL)
             try:
                 while self._lanes:
                     self._receive()
@@ -193,9 +185,10 @@ class SimulationLanes:
             os.close(write_end)
 
     def _work(self, tickets: int, write_end: int) -> None:
+        Lane.is_current = True
         for number in STOP_SIGNALS:
             signal.signal(number, signal.SIG_IGN)
-        signal.signal(_INTERRUPT, signal.default_int_handler)
+        signal.signal(INTERRUPT, signal.default_int_handler)
         with (
             open(write_end, "w", encoding="utf-8", buffering=1) as pipe,
             tempfile.TemporaryFile("a+", encoding="utf-8", errors="replace") as output,
@@ -204,27 +197,25 @@ class SimulationLanes:
             def send(kind: int, number: int, text: str) -> None:
                 pipe.write(json.dumps((kind, number, text)) + "\n")
 
-            guard = HostGuard()
             while ticket := os.read(tickets, _TICKET.size):
                 (number,) = _TICKET.unpack(ticket)
                 send(_BEGAN, number, "")
                 self._session.relay = partial(send, _PROGRESS, number)
-                if (text := _run(self._items[number], guard, output)) is None:
+                if (text := _run(self._items[number], output)) is None:
                     return
                 send(_ENDED, number, text)
 
 
-def _run(item: pytest.Function, guard: HostGuard, output: IO[str]) -> str | None:
+def _run(item: pytest.Function, output: IO[str]) -> str | None:
     """Return what a scenario has printed, or None if it has no verdict."""
     declaration = imported_declaration(item)
-    # The plan's Python may keep something in its modules for a later scenario.
+    # The plan's Python may start programs, which neighbours could disturb.
     if declaration.stated_facts is None or Feature.PYTHON in declaration.stated_facts.features:
         return None
     options, folder = options_of(item, declaration), folder_of(item)
-    guard.confine_to((folder, *private_paths(folder)))
     # pytest's filters decide which warnings of a node are errors, and which reach its log.
     with catch_warnings_for_item(item.config, item.ihook, "runtest", item):
-        ending = run_capturing(item, replace(options, seat=_NO_SEAT, fallbacks=()), output)
+        ending = run_capturing(item, replace(options, fallbacks=()), output)
     if ending.error or ending.is_interrupted:
         return None
     # Only the session's own process may start real servers.
@@ -245,8 +236,7 @@ def _is_plain_simulation(item: pytest.Function) -> bool:
 def _prepare_once() -> None:
     """Do what each lane would otherwise repeat."""
     ScenarioSummary.model_rebuild()
-    with install():
-        CODE_CACHE.share()
+    SimBackend().warm_up()
     resume_collections()
     for stream in (sys.stdout, sys.stderr):
         stream.flush()

@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from pydantic import Field
 
+from planc_host.forked_call import in_parent
 from planc_runtime.results.json_record import Record, read_record, write_record
 from planc_runtime.results.summary import FaultSummary
 from planc_vocabulary.faults import POWER_CUTS
@@ -300,7 +301,8 @@ class Exploration(Record):
         return read_record(path, cls, _VERSION)
 
     def write(self, path: Path) -> None:
-        write_record(path, self)
+        # A simulation's own writes go to its private files.
+        in_parent(write_record, path, self)
 
 
 def restart_kind(allowed: Collection[str]) -> str:

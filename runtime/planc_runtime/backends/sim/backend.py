@@ -5,13 +5,15 @@ simulator.
 from __future__ import annotations
 
 import asyncio
+import importlib
 import os
 import sys
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 
 from planc_runtime.backends.sim import determinism_tracing
 from planc_runtime.backends.sim.cluster_environment import SimWorld
-from planc_runtime.backends.sim.code_cache import dataclasses_compiled_once
+from planc_runtime.backends.sim.code_cache import CODE_CACHE, dataclasses_compiled_once
 from planc_runtime.backends.sim.deterministic_task_hashes import silence
 from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.garbage_collection import COLLECTION_POLICY
@@ -28,6 +30,20 @@ _ATTEMPTS = 3
 class SimBackend:
     name = "sim"
     traits = Traits(simulated=True, compose=False)
+    _indexed_modules = 0
+
+    def warm_up(self) -> None:
+        """See `WarmsUp`."""
+        CODE_CACHE.share()
+        # These packages hold no observable state, so each node may find them loaded.
+        for name in CODE_CACHE.wanted():
+            if name not in sys.modules:
+                with suppress(Exception):
+                    importlib.import_module(name)
+        if self._indexed_modules != len(sys.modules):
+            # Installing the patches imports what they replace, and finds the references to that.
+            with install():
+                SimBackend._indexed_modules = len(sys.modules)
 
     def execute[T](self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
         """Run `main(world)` in virtual time.

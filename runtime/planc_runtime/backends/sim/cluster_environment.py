@@ -41,8 +41,8 @@ class SimWorld(FaultMixin, WatchedWorld):
     def __init__(self, settings: Settings, loop: SimLoop) -> None:
         self.settings = settings
         self.loop = loop
-        if project := settings.copy.root if settings.copy else settings.project:
-            loop.project = os.path.realpath(project)
+        if settings.project is not None:
+            loop.project = os.path.realpath(settings.project)
         loop.set_budget(settings.budget)
         self.seed = f"{settings.seed}"
         self.network = loop.network = Network(loop, self.seed)

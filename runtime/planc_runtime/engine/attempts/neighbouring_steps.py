@@ -24,18 +24,18 @@ def with_neighbouring_steps(
 ) -> Decision[Outcome]:
     first = TriggerFallback()
     as_written = yield from with_fixed_faults(replace(config, fallback=first))
-    if not (_lacks_fault(as_written.summary) and (missed := first.neighbours)):
+    if not (_lacks_fault(as_written.summary) and (missed := first.misses.values())):
         return as_written
-    if stranded := [fault for fault, steps in missed.items() if not steps]:
+    if stranded := [each for each in missed if not each.moves]:
         advice = (
-            f"`{each.describe()}` has no neighbouring step to fall back on, because its own may "
+            f"`{each.text}` has no neighbouring step to fall back on, because its own may "
             "only need more load: let the load run longer, or, if a fix has removed that step, "
             "name the one that replaces it"
             for each in stranded
         )
         return as_written.amended(remarks=[*advice, *as_written.summary.remarks])
     remarks = [
-        f"the step of `{each.describe()}` never came, so the fault fell back on the neighbouring "
+        f"the step of `{each.text}` never came, so the fault fell back on the neighbouring "
         "steps; name one of them to save these runs"
         for each in missed
     ]
@@ -43,7 +43,7 @@ def with_neighbouring_steps(
     for fallback in fallbacks[:_MAX_RUNS]:
         outcome = yield from with_fixed_faults(replace(config, fallback=fallback))
         outcomes.append(outcome)
-        remarks.append(_describe(first, fallback, outcome.summary))
+        remarks.append(_describe(fallback, outcome.summary))
         if (
             outcome.summary.verdict not in (_PASSED, _INCONCLUSIVE)
             or outcome.summary.is_unavailable
@@ -80,17 +80,15 @@ def _is_only_without_effect(summary: ScenarioSummary) -> bool:
 
 def _fallbacks(first: TriggerFallback) -> Iterator[TriggerFallback]:
     """Yield fallbacks that together give each fault each of its neighbours."""
-    missed = first.neighbours
+    missed = {location: each.moves for location, each in first.misses.items()}
     for index in range(max(map(len, missed.values()))):
-        yield TriggerFallback(
-            {e.location: steps[index % len(steps)] for e, steps in missed.items()}
-        )
+        yield TriggerFallback({key: moves[index % len(moves)] for key, moves in missed.items()})
 
 
-def _describe(first: TriggerFallback, fallback: TriggerFallback, summary: ScenarioSummary) -> str:
+def _describe(fallback: TriggerFallback, summary: ScenarioSummary) -> str:
     faults = ", ".join(
-        f"`{each.describe()}`{'' if each.trigger else ' at the end of its block'}"
-        for each in map(fallback.moved, first.neighbours)
+        f"`{each.text}`{'' if each.step else ' at the end of its block'}"
+        for each in fallback.moves.values()
     )
     reason = summary.because.partition("\n")[0] if summary.verdict is _INCONCLUSIVE else ""
     return ": ".join(filter(None, (f"{summary.verdict} with {faults}", reason)))

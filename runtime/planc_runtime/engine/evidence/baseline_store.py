@@ -23,6 +23,7 @@ from planc_runtime.engine.record.entries import BaselineRuns
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.interfaces.backend import World
+from planc_runtime.lanes import leave_lane
 from planc_vocabulary.format_versions import BASELINE, UnsupportedVersion, require_known
 
 FOLDER = Path(".planc", "baselines")
@@ -75,6 +76,7 @@ class BaselineStore:
 
 
 def store_for(config: ScenarioConfig, world: World, recorder: Recorder, text: str) -> BaselineStore:
+    leave_lane()
     summary, options = recorder.summary, config.options
     backend = world.name
     # Simulated time is the same everywhere.
@@ -82,7 +84,7 @@ def store_for(config: ScenarioConfig, world: World, recorder: Recorder, text: st
     name = "\n".join((summary.plan, summary.test, text, backend, f"{options.stretch:g}"))
     file = hashlib.sha256(name.encode()).hexdigest()[:24]
     return BaselineStore(
-        config.root / FOLDER / f"{file}.json",
+        config.real_root / FOLDER / f"{file}.json",
         machine,
         # Only the first of several repetitions resets the baseline.
         renew=options.new_baseline and summary.repeat == 0,

@@ -14,13 +14,20 @@ from typing import NamedTuple
 
 from planc_host import OWN_PACKAGES
 from planc_host.forked_call import ForkDied, call_in_fork, in_parent
-from planc_runtime.engine.isolation.private_files import PrivateFiles, private_files
+from planc_runtime.engine.isolation.outer_coverage import reporting_to_session
+from planc_runtime.engine.isolation.private_files import (
+    PrivateFiles,
+    private_files,
+    use_own_temporary_folder,
+)
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.errors import CannotRun
-from planc_runtime.interfaces.backend import Backend, Settings
+from planc_runtime.interfaces.backend import Backend, Settings, WarmsUp
+from planc_runtime.plan.project_root import ProjectRoot
 from planc_runtime.results.known_secrets import SECRETS, KnownSecrets
 from planc_vocabulary.phrases import CutLists
+lazy from planc_runtime.faults.trigger_fallback import TriggerFallback
 
 type Execution = Callable[[ScenarioConfig, Settings], FinishedRun]
 
@@ -38,6 +45,7 @@ class _Learned(NamedTuple):
     secrets: KnownSecrets
     whole_lists: dict[str, str]
     modules: list[str]
+    fallback: TriggerFallback | None
 
 
 def run_isolated(
@@ -45,7 +53,10 @@ def run_isolated(
 ) -> FinishedRun:
     """Return or raise what `execute` does. Raises NotIsolated."""
     _import_wanted()
-    callbacks = [each for each in (config.options.progress,) if each is not None]
+    if isinstance(backend, WarmsUp):
+        backend.warm_up()
+    learn = partial(_learn, config)
+    callbacks = [each for each in (learn, config.options.progress) if each is not None]
     with ExitStack() as stack:
         try:
             files = stack.enter_context(private_files(settings, config.root))
@@ -55,7 +66,7 @@ def run_isolated(
                 help="free some disk space, or see `planc doctor` for a way without a copy",
             ) from None
         try:
-            return call_in_fork(partial(_run, execute, config, files), callbacks=callbacks)
+            return call_in_fork(partial(_run, execute, config, files, learn), callbacks=callbacks)
         except ForkDied as end:
             raise NotIsolated(
                 f"the process of the simulation ended with {end}",
@@ -63,28 +74,39 @@ def run_isolated(
             ) from None
 
 
-def _run(execute: Execution, config: ScenarioConfig, files: PrivateFiles) -> FinishedRun:
+def _run(
+    execute: Execution,
+    config: ScenarioConfig,
+    files: PrivateFiles,
+    learn: Callable[[_Learned], None],
+) -> FinishedRun:
     loaded, cut = set(sys.modules), CutLists()
     try:
         settings = files.enter()
+        use_own_temporary_folder(settings.directory)
     except OSError as error:
         raise NotIsolated(f"cannot give the simulation its private files: {error}") from None
     if (listener := config.options.progress) is not None:
         options = replace(config.options, progress=lambda event: in_parent(listener, event))
         config = replace(config, options=options)
+    if settings.project is not None and settings.project != config.root:
+        config = replace(config, copy=settings.project)
+        ProjectRoot.current = config.root
     try:
-        with cut.collecting():
+        with reporting_to_session(), cut.collecting():
             return execute(config, settings)
     finally:
         modules = [name for name in list(sys.modules) if name not in loaded and _is_common(name)]
-        in_parent(_learn, _Learned(SECRETS, cut.whole, modules))
+        in_parent(learn, _Learned(SECRETS, cut.whole, modules, config.fallback))
 
 
-def _learn(learned: _Learned) -> None:
+def _learn(config: ScenarioConfig, learned: _Learned) -> None:
     SECRETS.adopt(learned.secrets)
     for short, whole in learned.whole_lists.items():
         CutLists.note(short, whole)
     _wanted.extend(learned.modules)
+    if config.fallback is not None and learned.fallback is not None:
+        config.fallback.misses = learned.fallback.misses
 
 
 def _is_common(module: str) -> bool:

@@ -9,7 +9,6 @@ import sys
 import tempfile
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
-from dataclasses import replace
 from pathlib import Path
 from typing import Protocol
 
@@ -18,10 +17,8 @@ from planc_host.network_mode_variable import LOOPBACK, REDIRECT, USERNS, VARIABL
 from planc_host.output_folders import SANDBOX_STORE
 from planc_runtime.interfaces.backend import Settings
 lazy from planc_host.file_view import builder, package_bytecode
-lazy from planc_host.project_copy import ProjectCopy
-lazy from planc_host.system_calls import landlock, namespaces
-
-_OF_KERNEL = ("/dev", "/proc")
+lazy from planc_host.system_calls import namespaces
+lazy from planc_runtime.engine.isolation.project_in_copy import ProjectInCopy
 
 
 class PrivateFiles(Protocol):
@@ -37,7 +34,7 @@ def private_files(settings: Settings, project: Path) -> Iterator[PrivateFiles]:
     store = settings.directory.resolve() / SANDBOX_STORE
     with ExitStack() as stack:
         stack.callback(discard, store)
-        files = _view(settings, project, store) or _Copy(settings, project, store)
+        files = _view(settings, project, store) or ProjectInCopy(settings, project, store)
         stack.callback(files.close)
         yield files
 
@@ -67,7 +64,6 @@ class _View:
         if os.geteuid():
             namespaces.drop_capabilities()
         self._close_descriptors()
-        _use_own_temporary_folder(self._settings.directory)
         return self._settings
 
     def close(self) -> None:
@@ -80,26 +76,7 @@ class _View:
             os.close(each)
 
 
-class _Copy:
-    def __init__(self, settings: Settings, project: Path, store: Path) -> None:
-        self._settings, self._home = settings, store / "home"
-        self._copy = ProjectCopy(project, store / "project", (settings.directory,))
-        self._copy.make()
-        self._home.mkdir()
-
-    def enter(self) -> Settings:
-        os.chdir(self._copy.root)
-        os.environ.update(self._copy.relocated_values(os.environ), HOME=str(self._home))
-        _use_own_temporary_folder(self._settings.directory)
-        if sys.platform == "linux" and landlock.is_available():
-            landlock.restrict_writes((str(self._settings.directory), *_OF_KERNEL))
-        return replace(self._settings, copy=self._copy)
-
-    def close(self) -> None:
-        """The copy goes with its store."""
-
-
-def _use_own_temporary_folder(scenario: Path) -> None:
+def use_own_temporary_folder(scenario: Path) -> None:
     """It is beside the nodes' data, so that a file can be renamed from one into the other."""
     folder = scenario.absolute() / f"{SANDBOX_STORE}-tmp"
     folder.mkdir()

@@ -39,6 +39,7 @@ from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.images import PreparesContainers
 from planc_runtime.interfaces.node import Launch, NodeInfo, Peer, Placement, Sandbox, StopPolicy
 from planc_runtime.interfaces.targets import InjectsThroughHooks
+from planc_runtime.lanes import leave_lane
 from planc_runtime.plan.entities import Cluster, PlantedBug, Service
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.lifecycle_settings import Args
@@ -263,6 +264,8 @@ def build_programs(services: Iterable[Service], config: ScenarioConfig) -> None:
         built = [each for each in built if each.python and each.command is None]
     from planc_runtime.engine.startup.build_commands import provide_builds
 
+    if built:
+        leave_lane()
     provide_builds(built, config)
 
 

@@ -114,7 +114,7 @@ def test_a_load_falls_back_only_on_another_related_step(requests, verb, label, f
 
     fallback.note_miss(fault, "orders", seen, has_started=False)
 
-    assert bool(fallback.neighbours[fault]) == falls_back
+    assert bool(fallback.misses[fault.location].moves) == falls_back
 
 
 def test_steps_that_were_left_out_keep_it_inconclusive(run) -> None:
