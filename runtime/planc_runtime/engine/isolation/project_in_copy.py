@@ -1,7 +1,7 @@
 """The private files of a simulation on a host that cannot give it a view.
 
-They are a copy of the project and an empty home folder. Where the kernel has Landlock, it refuses
-each write to another place.
+They are a copy of the project and an empty home folder. A write to any other place is refused: for
+all code by Landlock, where the kernel has it, and for Python by an audit hook.
 """
 
 import os
@@ -12,6 +12,7 @@ from pathlib import Path
 from planc_host.output_folders import is_cache_folder
 from planc_host.project_copy import ProjectCopy
 from planc_runtime.engine.isolation.project_imports import import_from
+from planc_runtime.engine.isolation.write_guard import refuse_writes_outside
 from planc_runtime.interfaces.backend import Settings
 lazy from planc_host.system_calls import landlock
 
@@ -34,8 +35,10 @@ class ProjectInCopy:
         for name in [each for each in os.environ if each.startswith("XDG_") and "_HOME" in each]:
             del os.environ[name]  # Their defaults are in the new home folder.
         import_from(self._copy)
+        writable = (os.path.realpath(self._settings.directory), *_OF_KERNEL)
         if self._has_landlock:
-            landlock.restrict_writes((str(self._settings.directory), *_OF_KERNEL))
+            landlock.restrict_writes(writable)
+        refuse_writes_outside(writable)
         return replace(self._settings, project=self._copy.root)
 
     def close(self) -> None:
