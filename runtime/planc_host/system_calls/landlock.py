@@ -45,8 +45,12 @@ def restrict_writes(allowed: Iterable[str]) -> None:
                 _call(_ADD_RULE, ruleset, _PATH_BENEATH, rule, 0)
             finally:
                 os.close(descriptor)
-        _check(_libc.prctl(_PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0))
-        _call(_RESTRICT_SELF, ruleset, 0)
+        try:
+            _call(_RESTRICT_SELF, ruleset, 0)
+        except PermissionError:
+            # Set-user-id programs then run as their caller, which root need not accept.
+            _check(_libc.prctl(_PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0))
+            _call(_RESTRICT_SELF, ruleset, 0)
     finally:
         os.close(ruleset)
 

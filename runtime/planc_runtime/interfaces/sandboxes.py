@@ -1,7 +1,9 @@
-"""The interface of worlds that confine the processes of services with the setting `sandbox`."""
+"""The interface of worlds that confine programs, such as those with the setting `sandbox`."""
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from pathlib import Path
 from typing import NamedTuple, Protocol, runtime_checkable
 
 
@@ -11,6 +13,23 @@ class SandboxHolder(NamedTuple):
     pid: int
     gap: str = ""
     """Why it has no PID namespace. For example, some containers refuse a new mount of /proc."""
+
+
+class PrivatePath(NamedTuple):
+    """The place of a real file in the private files of a scenario."""
+
+    named: Path
+    """The path for a program that works on those files."""
+    readable: Path
+    """The path for this process."""
+
+
+@runtime_checkable
+class HasPrivateFiles(Protocol):
+    """A world that can keep a `HostCommand` from the user's files."""
+
+    async def private_files(self) -> Callable[[Path], PrivatePath]:
+        """Return the function that locates an absolute path in them. Raises CannotRun."""
 
 
 @runtime_checkable

@@ -72,20 +72,24 @@ class CommandLauncher:
 
         `clock` is the host's clock fault, if any, and `proxy` is the host's proxy configuration.
         `record_sync` receives each sync of the program before that takes effect. A command
-        with a launch sees the files of the nodes, and any other sees the real ones.
+        with a launch or `is_private` sees the files of the nodes, and any other the real ones.
         """
         launch, private = command.launch, self._private
         if launch is None:
             env = {**os.environ, **command_line.temporary_variables(), **command.env}
             argv, folder, root = [*command.argv], Path.cwd(), command_line.HOST_ROOT
+            if command.is_private:
+                env, argv = private.environment(env), [*map(private.text, argv)]
+                folder, root = private.locate(folder).named, private.root
         else:
             # The command is not part of the node, so its coverage is not measured.
             launch = replace(launch, coverage=False)
-            env = private.variables(self._environment(private.launch(launch), command))
+            env = private.environment(self._environment(private.launch(launch), command))
             argv, root = [*map(private.text, command.argv)], private.root
             folder = private.launch(launch).cwd or launch.info.data
         argv[0] = command_line.find_program(argv[0], folder, env, root=root)
         is_sandboxed = launch is not None and launch.sandbox is not None
+        is_private = launch is not None or command.is_private
 
         def empty_outputs() -> None:
             for output in filter(None, (command.output, command.errors)):
@@ -110,8 +114,9 @@ class CommandLauncher:
                 proxy=proxy,
                 errors=command.errors,
                 auxiliary=True,
-                view=launch is not None and private.view is not None,
+                view=is_private and private.view is not None,
                 sandbox=is_sandboxed,
+                confinement=private.confinement if is_private else None,
             )
             self._ends[host].add(incarnation.ended)
             incarnation.ended.add_done_callback(self._ends[host].discard)

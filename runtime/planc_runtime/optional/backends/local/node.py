@@ -138,7 +138,7 @@ class LocalNode:
     ) -> Incarnation:
         place, private = self._placement, self._private.launch(launch)
         key = f"{place.name}#{len(self.incarnations) + 1}"
-        env = self._private.variables(command_line.environment(private, self._directory))
+        env = self._private.environment(command_line.environment(private, self._directory))
         folder = private.cwd or place.data
         if launch.coverage:
             self._coverage = self._coverage or NodeRecorder(
@@ -159,6 +159,7 @@ class LocalNode:
                 proxy,
                 view=self._private.view is not None,
                 sandbox=launch.sandbox is not None,
+                confinement=self._private.confinement,
             )
         except CannotRun as error:
             raise CannotRun(f"node {place.name!r}: {error.message}") from None

@@ -14,12 +14,13 @@ from planc_runtime.backend_support.launch.copied_project import CopiedProject
 from planc_runtime.backend_support.launch.project_links import link_project
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch
-from planc_runtime.interfaces.sandboxes import SandboxHolder
+from planc_runtime.interfaces.sandboxes import PrivatePath, SandboxHolder
 from planc_runtime.optional.backends.local.file_view import LocalView
 from planc_runtime.optional.backends.local.network_setup import Network
 from planc_runtime.optional.linux.detection.network_mode import FILE_VIEW
 from planc_runtime.optional.linux.netns.network import NetnsNetwork
 from planc_runtime.optional.linux.netns.rpc_client import NetnsError
+lazy from planc_host.confinement import Confinement
 
 
 class PrivateProject:
@@ -28,6 +29,8 @@ class PrivateProject:
     def __init__(self) -> None:
         self.view: LocalView | None = None
         self._copy: CopiedProject | None = None
+        self.confinement: Confinement | None = None
+        """What the programs in a copy may change."""
         self._has_withheld = False
         self.links: Path | None = None
         """The folder that a tool which searches upwards takes for the project's root."""
@@ -50,6 +53,7 @@ class PrivateProject:
         else:
             self._copy = CopiedProject(settings.project, settings)
             await self._copy.open()
+            self.confinement = await self._copy.confine()
 
     @property
     def root(self) -> Path:
@@ -76,8 +80,15 @@ class PrivateProject:
     def text(self, text: str) -> str:
         return text if self._copy is None else self._copy.relocated(text)
 
-    def variables(self, env: Mapping[str, str]) -> dict[str, str]:
-        return {name: self.text(value) for name, value in env.items()}
+    def environment(self, env: Mapping[str, str]) -> dict[str, str]:
+        """Return the whole environment of a program that works on these files."""
+        relocated = {name: self.text(value) for name, value in env.items()}
+        return relocated if self.confinement is None else self.confinement.environment(relocated)
+
+    def locate(self, path: Path) -> PrivatePath:
+        """See `HasPrivateFiles`."""
+        named = Path(self.text(str(path)))
+        return PrivatePath(named, self.root / named.relative_to("/"))
 
     def close(self) -> None:
         """Discard the changes. Call this after the nodes have ended."""

@@ -80,7 +80,8 @@ def accesses(call: str, arguments: tuple[int, ...], caller: Caller) -> Iterator[
             yield Access(Use.CHANGE, caller.path(first, second))
             yield Access(_target_use(call), caller.path(third, fourth))
         case "bind" | "connect":
-            if path := _socket_path(caller, second, third):
+            if name := socket_name(caller, second, third):
+                path = caller.resolve(AT_FDCWD, name, follow=True)
                 yield Access(Use.WRITE if call == "bind" else Use.CONNECT, path)
         case "shmget" | "semget" | "msgget":
             yield Access(Use.KEY, f"the System V key {signed(first)} ({call})")
@@ -116,10 +117,10 @@ def _target_use(call: str) -> Use:
     return Use.CREATE if call in ("link", "linkat") else Use.WRITE
 
 
-def _socket_path(caller: Caller, address: int, length: int) -> str:
+def socket_name(caller: Caller, address: int, length: int) -> str:
     """Return "" unless the address is a file. Any other belongs to the node's own network."""
     raw = caller.memory(address, min(length & 0xFFFF_FFFF, _SOCKET_ADDRESS_LIMIT))
     name = raw[2:].partition(b"\0")[0]
     if int.from_bytes(raw[:2], sys.byteorder) != socket.AF_UNIX or not name:
         return ""
-    return caller.resolve(AT_FDCWD, os.fsdecode(name), follow=True)
+    return os.fsdecode(name)

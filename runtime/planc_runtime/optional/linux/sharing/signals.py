@@ -29,6 +29,17 @@ _SETS_OWNER = (8, 10, 15)
 _FEW_ALARMS = 10
 
 
+def may_interrupt_work(arguments: tuple[int, ...], thread: int) -> bool:
+    """Return whether `rt_sigaction` installs a handler that can interrupt a working program."""
+    is_rare = signed(arguments[0]) in _FINAL | _ON_REQUEST
+    return not is_rare and _lacks_restart(Caller(thread), arguments[1])
+
+
+def _lacks_restart(caller: Caller, action: int) -> bool:
+    is_handler = (caller.number(action) or 0) > _IGNORE
+    return is_handler and not (caller.number(action + _FLAGS) or 0) & _RESTART
+
+
 class SignalWatch:
     """The watch over the programs of one node supervisor."""
 
@@ -54,8 +65,7 @@ class SignalWatch:
         first, second, third, *_ = arguments
         caller = Caller(thread)
         if call == "rt_sigaction":
-            is_handler = (caller.number(second) or 0) > _IGNORE
-            if is_handler and not (caller.number(second + _FLAGS) or 0) & _RESTART:
+            if _lacks_restart(caller, second):
                 self._add_handler(signed(first), thread)
         elif call == "fcntl":
             if signed(second) in _SETS_OWNER and not caller.blocks(signal.SIGIO):

@@ -25,6 +25,7 @@ from planc_host.system_calls.resources import original_descriptor_limit
 from planc_runtime.errors import CannotRun
 from planc_runtime.optional.linux.process.libc import watch_process
 from planc_runtime.optional.linux.supervisor.json_lines import LineBuffer, Message, Outbox
+lazy from planc_host.confinement import Confinement
 
 _ROOT = Path(__file__).resolve().parents[4]
 """The directory that contains the package planc_runtime."""
@@ -160,6 +161,7 @@ class SupervisorClient:
         auxiliary: bool = False,
         view: bool = False,
         sandbox: bool = False,
+        confinement: Confinement | None = None,
     ) -> Incarnation:
         """Start a program under its own node supervisor, with the given host faults active.
 
@@ -168,6 +170,7 @@ class SupervisorClient:
         `errors`, or else to the log. An `auxiliary` program is not a node, and its syncs are
         intercepted only if `files` has "command_syncs". With `view`, the program runs in the
         view of the files that the netns server has created. `sandbox` is the service's setting.
+        A program in a copy of the project has a `confinement`.
 
         Raises CannotRun with the failed step if the exec does not succeed.
         """
@@ -195,6 +198,7 @@ class SupervisorClient:
             auxiliary=auxiliary,
             view=view,
             sandbox=sandbox,
+            confinement=confinement,
             # No neighbour sees what a program does in a view.
             seat=None if view else self.seat,
             descriptors=None if auxiliary else original_descriptor_limit(),
@@ -300,8 +304,9 @@ class SupervisorClient:
         match message.get("event"):
             case "started":
                 incarnation.started.set_result(Started(message["pid"], message["node_supervisor"]))
-            case "hindered" if len(self.hindrances) < _MOST_HINDRANCES:
-                self.hindrances[message["text"]] = None
+            case "hindered":
+                if len(self.hindrances) < _MOST_HINDRANCES:
+                    self.hindrances[message["text"]] = None
             case "refused":
                 del self._incarnations[incarnation.key]
                 incarnation.started.set_exception(CannotRun(message["reason"]))

@@ -21,6 +21,7 @@ import socket
 import time
 from collections import deque
 from collections.abc import Callable
+from functools import partial
 from typing import TYPE_CHECKING
 
 from planc_runtime.optional.linux.host_faults.injector import HostFaultInjector
@@ -31,6 +32,9 @@ from planc_runtime.optional.linux.supervisor.json_lines import LineBuffer, Messa
 from planc_runtime.optional.linux.supervisor.spawn import Program, SpawnError, spawn
 from planc_runtime.optional.linux.syscalls import seccomp, syscall_sets
 from planc_runtime.optional.linux.syscalls.syscall_sets import SyscallRule
+lazy from planc_host.confinement import Confinement
+lazy from planc_host.system_calls import landlock
+lazy from planc_runtime.optional.linux.confinement import policy, write_guard
 
 if TYPE_CHECKING:
     from planc_runtime.optional.linux.syscalls.access_observer import AccessObserver
@@ -112,17 +116,23 @@ class NodeSupervisor:
             self._flusher = coverage_flush.CoverageFlusher()
             env[coverage_flush.ADDRESS_VARIABLE] = self._flusher.address
         states, for_faults = start.get("faults", []), _intercepted_calls(start)
+        confinement = start.get("confinement") and Confinement(*start["confinement"])
+        # A filter is of no use if the paths cannot be read from the program's memory.
+        is_watched = bool(confinement and start.get("sees_paths"))
+        watched = for_faults + (syscall_sets.CONFINEMENT if is_watched else ())
+        holds_calls = for_faults and not (is_watched and _only_connections(for_faults))
         program = Program(
             start["argv"],
             env,
             start["cwd"],
             start["log"],
-            for_faults + (syscall_sets.SHARING if start.get("seat") else ()),
+            watched + (syscall_sets.SHARING if start.get("seat") else ()),
             (lambda pid: self._injector.prepare(pid, states)) if states else None,
             errors,
             start.get("descriptors"),
             # The guard alone holds no call, so a signal never has to wait for long.
-            "defers_signals" in (start.get("files") or {}) or not for_faults,
+            "defers_signals" in (start.get("files") or {}) or not holds_calls,
+            partial(policy.restrict, confinement, is_watched=is_watched) if confinement else None,
         )
         try:
             self._main, listener = spawn(program)
@@ -137,15 +147,21 @@ class NodeSupervisor:
                 self._injector.use_proxy(**start["proxy"])
             elif _widens_binds(start):
                 self._injector.widen_loopback_binds()
+            if confinement and is_watched:
+                write_guard.WriteGuard(
+                    self._injector.broker, confinement, env, for_faults, self._report_hindrance
+                )
             if start.get("seat"):
-                self._guard(start["seat"], env, for_faults)
-            if not for_faults:
+                self._guard(start["seat"], env, watched)
+            if not holds_calls:
                 seccomp.hand_over_cpu(listener)
             if accesses := (start.get("files") or {}).get("accesses"):
                 from planc_runtime.optional.linux.syscalls.access_observer import AccessObserver
 
                 self._accesses = AccessObserver(self._injector.broker, **accesses)
                 self._accesses.note_program(os.path.join(start["cwd"], start["argv"][0]))
+        if confinement and not is_watched and landlock.is_available():
+            self._report_hindrance(write_guard.UNWATCHED)
         main, own = self._main, os.getpid()
         if start.get("sandbox"):
             main, own = (libc.pid_in(self._host_proc, each) for each in (main, own))
@@ -164,10 +180,13 @@ class NodeSupervisor:
         host = self._key.rpartition("#")[0]
         who = f"a program on {host}" if self._auxiliary else host
         own_seat = Seat(Path(seat["folder"]))
-        policy = SharingPolicy(own_seat, seat["own"], who, env)
+        rules = SharingPolicy(own_seat, seat["own"], who, env)
         signals = SignalWatch(own_seat, who, coverage_flush.SIGNAL)
-        SharingGuard(self._injector.broker, policy, signals, others, self._evict)
+        SharingGuard(self._injector.broker, rules, signals, others, self._evict)
         self._is_guarded = True
+
+    def _report_hindrance(self, text: str) -> None:
+        self._send_message(event="hindered", text=text)
 
     def _evict(self) -> None:
         self._kill(save=0)
@@ -307,6 +326,10 @@ def _intercepted_calls(start: Message) -> tuple[SyscallRule, ...]:
     files = syscall_sets.calls_for(start.get("files"))
     files += syscall_sets.BINDS if _widens_binds(start) else ()
     return files + (() if start.get("proxy") is None else syscall_sets.CONNECTIONS)
+
+
+def _only_connections(calls: tuple[SyscallRule, ...]) -> bool:
+    return set(calls) <= set(syscall_sets.CONNECTIONS)
 
 
 def _widens_binds(start: Message) -> bool:

@@ -46,6 +46,8 @@ class Program(NamedTuple):
     """The soft limit on open files. The default is that of this process."""
     defers_signals: bool = False
     """See `seccomp.filter_flags`."""
+    restrict: Callable[[], None] | None = None
+    """Called in the new process, to take away its right to change the user's files."""
 
 
 class Spawned(NamedTuple):
@@ -141,6 +143,9 @@ def _exec_child(program: Program, node_supervisor: int, report: socket.socket) -
         if program.descriptors is not None:
             hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
             resource.setrlimit(resource.RLIMIT_NOFILE, (min(program.descriptors, hard), hard))
+        if program.restrict is not None:
+            step = "protect your files from it"
+            program.restrict()
         if program.listen:
             step = "intercept its system calls"
             # The descriptor closes at the exec, when the node supervisor already has a copy.

@@ -25,6 +25,8 @@ from planc_runtime.optional.linux.process import libc, process_tree_signals
 from planc_runtime.optional.linux.supervisor.json_lines import LineBuffer, Message, Outbox, encode
 from planc_runtime.optional.linux.supervisor.node_supervisor import NodeSupervisor
 from planc_runtime.optional.linux.supervisor.reaper import fork_reaper, watch
+lazy from planc_host.confinement import Confinement
+lazy from planc_runtime.optional.linux.confinement.shared_folders import Claims
 
 
 class _NodeConnection:
@@ -56,6 +58,7 @@ class Supervisor:
         self._server = server
         self._lines = LineBuffer()
         self._nodes: dict[str, _NodeConnection] = {}
+        self._claims: set[Claims] = set()
         self._selector = selectors.DefaultSelector()
         self._outbox = self._outbox_of(control)
 
@@ -89,6 +92,9 @@ class Supervisor:
         if self._server is not None:
             self._server.close()
         process_tree_signals.kill_everything(lambda pid, status: None)
+        # This process outlives a test process that is killed.
+        for each in self._claims:
+            each.remove_entries()
 
     def _outbox_of(self, channel: socket.socket) -> Outbox:
         def watch_writable(is_watched: bool) -> None:
@@ -121,6 +127,10 @@ class Supervisor:
             import planc_runtime.optional.linux.host_faults.io_steps.interceptor
         if "statements" in (message["files"] or ()):
             import planc_runtime.optional.linux.host_faults.io_steps.statement_interceptor
+        if message.get("confinement"):
+            import planc_runtime.optional.linux.confinement.write_guard
+
+            self._claims.add(Claims(Confinement(*message["confinement"]).claims))
         if message.get("seat"):
             import planc_runtime.optional.linux.sharing.guard  # noqa: F401
         try:
@@ -132,6 +142,7 @@ class Supervisor:
             return
         if pid == 0:
             message["listen"] = "slow_disk" in self._probe_result.capabilities
+            message["sees_paths"] = "fill_disk" in self._probe_result.capabilities
             message["has_own_network"] = self._server is not None
             _supervise_node(message, child_socket, self._inherited, self._server)
         child_socket.close()

@@ -129,8 +129,9 @@ CONNECTIONS = (
 _CHANGES, _LOCK_EX = 0o3 | _CREATES_OR_TRUNCATES, 2
 _OWNER_COMMANDS = 8
 """A bit that is set in the commands of `fcntl` that direct SIGIO, and in no frequent one."""
+HANDLERS = (SyscallRule("rt_sigaction", ((1, _ANY_BIT),)),)
 SIGNALS = (
-    SyscallRule("rt_sigaction", ((1, _ANY_BIT),)),
+    *HANDLERS,
     SyscallRule("setitimer"),
     SyscallRule("timer_settime"),
     SyscallRule("fcntl", ((1, _OWNER_COMMANDS),)),
@@ -173,7 +174,8 @@ PATH_CALLS: dict[str, tuple[tuple[int | None, int, PathUse], ...]] = {
         ("fchmodat fchmodat2 fchownat utimensat futimesat", ((0, 1, _WRITE),)),
         ("mkdir mknod", ((None, 0, _CREATE),)),
         ("mkdirat mknodat", ((0, 1, _CREATE),)),
-        ("unlink rmdir lchown lsetxattr", ((None, 0, _NAME),)),
+        ("removexattr", ((None, 0, _WRITE),)),
+        ("unlink rmdir lchown lsetxattr lremovexattr", ((None, 0, _NAME),)),
         ("unlinkat", ((0, 1, _NAME),)),
         ("rename", ((None, 0, _NAME), (None, 1, _NAME))),
         ("renameat renameat2", ((0, 1, _NAME), (2, 3, _NAME))),
@@ -191,6 +193,14 @@ ACCESSES = (
     *CONNECTIONS,
 )
 """Calls by which a program learns about the world around it, or changes it."""
+CHANGES = (
+    SyscallRule("open", ((1, _CHANGES),)),
+    SyscallRule("openat", ((2, _CHANGES),)),
+    *(SyscallRule(name) for name, paths in PATH_CALLS.items() if paths[-1][2] is not _READ),
+    *map(SyscallRule, ("openat2", "bind", "fchmod", "fchown", "fsetxattr", "fremovexattr")),
+)
+"""Calls that change a file, or that open it for writing."""
+CONFINEMENT = (*CHANGES, *HANDLERS)
 
 ARCHITECTURES = {
     "x86_64": Architecture(
@@ -218,6 +228,8 @@ ARCHITECTURES = {
             "mknod": 133, "mknodat": 259, "chmod": 90, "fchmodat": 268,
             "shmget": 29, "semget": 64, "msgget": 68, "mq_open": 240, "flock": 73,
             "rt_sigaction": 13, "setitimer": 38, "timer_settime": 223, "fcntl": 72,
+            "fchmod": 91, "fchown": 93, "fsetxattr": 190,
+            "removexattr": 197, "lremovexattr": 198, "fremovexattr": 199,
         },
     ),
     "aarch64": Architecture(
@@ -241,6 +253,8 @@ ARCHITECTURES = {
             "mknodat": 33, "fchmodat": 53, "shmget": 194, "semget": 190, "msgget": 186,
             "mq_open": 180, "flock": 32,
             "rt_sigaction": 134, "setitimer": 103, "timer_settime": 110, "fcntl": 25,
+            "fchmod": 52, "fchown": 55, "fsetxattr": 7,
+            "removexattr": 14, "lremovexattr": 15, "fremovexattr": 16,
         },
     ),
 }  # fmt: skip
