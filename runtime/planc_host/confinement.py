@@ -1,6 +1,7 @@
 """The places that a program may change if it runs in a copy of the project.
 
-This is plain data, which reaches the process that enforces it as JSON; see `linux.confinement`.
+This is plain data, which reaches the process that enforces it as JSON; see the runtime's
+`linux.confinement`.
 """
 
 import os
@@ -11,6 +12,7 @@ from typing import NamedTuple, Self
 
 from planc_host.private_home import PrivateHome
 from planc_host.project_copy import ProjectCopy
+from planc_host.shared_temporary_folders import Claims
 
 
 class Confinement(NamedTuple):
@@ -32,7 +34,7 @@ class Confinement(NamedTuple):
         made.home.make(copy.project, copy.root)
         temporary.mkdir(exist_ok=True)
         temporary.chmod(0o777 | stat.S_ISVTX)
-        made.claims.mkdir()
+        made.claims.folder.mkdir()
         return made
 
     @property
@@ -40,9 +42,8 @@ class Confinement(NamedTuple):
         return PrivateHome(self.real_home, f"{self.store}/.planc-home")
 
     @property
-    def claims(self) -> Path:
-        """The folder that lists what the programs have created in folders such as /tmp."""
-        return Path(self.store, ".planc-claims")
+    def claims(self) -> Claims:
+        return Claims(Path(self.store, ".planc-claims"))
 
     def is_writable(self, path: str) -> bool:
         return any(f"{path}/".startswith(f"{each}/") for each in self.writable)

@@ -1,7 +1,7 @@
 """A home folder that shows the user's own through links, for a host without namespaces.
 
-Programs find their configuration and their toolchains in it. What they add stays in it, and `unlink_way`
-replaces links with copies before they change anything else.
+Programs find their configuration and their toolchains in it. What they add stays in it, and
+`unlink_way` replaces links with copies before they change anything else.
 """
 
 import os
@@ -17,7 +17,7 @@ from planc_host.system_calls import locks
 from planc_host.system_calls.processes import user_id
 
 _DEPTH, _MOST_LINKS = 3, 1000
-"""Programs tell a folder from a link, as `rmtree` does, so those such as ~/.local/share/app are real."""
+"""`rmtree` and others treat a link differently, so a folder such as ~/.local/share/app is none."""
 _JVM_OPTIONS = ("MAVEN_OPTS", "GRADLE_OPTS")
 """The JVM ignores HOME. It would announce JAVA_TOOL_OPTIONS in the output of every program."""
 
@@ -81,7 +81,9 @@ class PrivateHome:
             pending += (e for e in known if e.is_dir() and (real / e.name).is_dir())
             has_changed_file = any(each.is_file() for each in known)
             for each in own:
-                if not os.path.lexists(real / each.name) and (each.is_dir() or not has_changed_file):
+                if not os.path.lexists(real / each.name) and (
+                    each.is_dir() or not has_changed_file
+                ):
                     yield real / each.name, each
 
     def _make_upper_folders(self) -> None:

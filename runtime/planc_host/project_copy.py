@@ -72,7 +72,7 @@ class ProjectCopy:
             for file in files:
                 # A link may lead to a real file.
                 if file.is_file() and file.resolve().is_relative_to(self.root):
-                    _rewrite_text(file, rewrite)
+                    rewrite_text(file, rewrite)
 
     def _is_left_out(self, folder: str) -> bool:
         """Return whether a folder of the project is planc's own, and so is not copied."""
@@ -130,7 +130,7 @@ def _spellings(path: Path) -> tuple[str, str]:
     return os.path.abspath(path), os.path.realpath(path)
 
 
-def _rewrite_text(file: Path, rewrite: Callable[[str], str]) -> None:
+def rewrite_text(file: Path, rewrite: Callable[[str], str]) -> None:
     with suppress(PermissionError):
         with file.open("rb") as stream:
             if b"\0" in stream.read(1024):

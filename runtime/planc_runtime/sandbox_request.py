@@ -16,6 +16,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 import planc_vocabulary
+lazy from planc_host.confinement import Confinement
+lazy from planc_host.system_calls import landlock
 
 VARIABLE = "PLANC_SANDBOX_REQUEST"
 SERVERS_VARIABLE = "PLANC_BUILD_SERVERS"
@@ -54,6 +56,12 @@ class SandboxRequest:
     """For a build, the name of the store that gets its withheld changes."""
     in_copy: bool = False
     """True for a build on a host that lacks the sandbox; see `Gaps`."""
+    writable: Sequence[str] = ()
+    """The folders besides its own that such a build may change."""
+    confinement: Confinement | None = None
+    """It replaces the sandbox if the caller has made a copy of the project, and runs in that."""
+    refusals: str | None = None
+    """The file that gets a line for each change that a `confinement` refuses, instead of stderr."""
 
     def variables(self) -> Mapping[str, str]:
         return {VARIABLE: json.dumps(asdict(self))}
@@ -68,9 +76,8 @@ class Gaps(NamedTuple):
     def warning(self, subject: str, *, has_copy: bool = True) -> str:
         """Say what `subject`, such as "the build", could harm. It is empty if there is no gap."""
         if self.sandbox:
-            files = "files outside the project" if has_copy else "your real files"
             return (
-                f"{subject} runs without a sandbox ({self.sandbox}), so it can change {files}, "
+                f"{subject} runs without a sandbox ({self.sandbox}), so it can {_harm(has_copy)}"
                 "reach your own databases and signal your processes"
             )
         if self.processes:
@@ -79,6 +86,13 @@ class Gaps(NamedTuple):
                 f"no PID namespace ({self.processes})"
             )
         return ""
+
+
+def _harm(has_copy: bool) -> str:
+    if not has_copy:
+        return "change your real files, "
+    is_confined = sys.platform == "linux" and landlock.is_available()
+    return "" if is_confined else "change files outside the project, "
 
 
 def find_gaps(project: Path) -> Gaps:

@@ -56,6 +56,7 @@ def _as_hunted(strategy: Strategy) -> Strategy:
         leaves_followers=True,
         overtime=LONGEST_OVERTIME if strategy.overtime else 0.0,
         judges_each_test=True,
+        keeps_commands_private=True,
         extends_loads=Extension.ALWAYS if extends else Extension.AFTER_FAULT_AT_STEP,
         quotes_logs=True,
     )

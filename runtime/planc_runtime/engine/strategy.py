@@ -57,6 +57,8 @@ class Strategy:
     """Whether a wait or a run may be cut short because an earlier failure has settled it."""
     journal: Path | None = None
     """A file that each run continues. What a discarded run has added to it does not count."""
+    keeps_commands_private: bool = False
+    """True if test commands work on the nodes' files, and leave the user's results alone."""
 
     # The parts that the caller supplies. `engine/wiring` calls them with the run's components.
     interpreter: Callable[..., Any] | None = None

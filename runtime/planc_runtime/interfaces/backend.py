@@ -200,7 +200,7 @@ class HostCommand:
     setup: SetupStep | None = None
     """It is set if a copy of the command's result may replace the command."""
     is_private: bool = False
-    """True if it works on the files of the nodes although it has no launch; see `HasPrivateFiles`."""
+    """True if it works on the nodes' files although it has no launch; see `HasPrivateFiles`."""
 
 
 class RunningCommand(Protocol):

@@ -24,11 +24,14 @@ class PrivatePath(NamedTuple):
     """The path for this process."""
 
 
+type Locate = Callable[[Path], PrivatePath]
+
+
 @runtime_checkable
 class HasPrivateFiles(Protocol):
     """A world that can keep a `HostCommand` from the user's files."""
 
-    async def private_files(self) -> Callable[[Path], PrivatePath]:
+    async def private_files(self) -> Locate:
         """Return the function that locates an absolute path in them. Raises CannotRun."""
 
 

@@ -12,6 +12,7 @@ import pytest
 from tests.support import sandboxes
 from tests.support.sandboxes import as_user
 
+from planc_host.system_calls import landlock
 from planc_runtime.sandbox_request import LAUNCHER, SandboxRequest, find_gaps
 from support import launch
 
@@ -293,4 +294,6 @@ def test_a_build_reaches_only_registries(folder, variables, more):
 def test_a_host_without_namespaces_is_named(folder, monkeypatch):
     assert find_gaps(folder).warning("it") == ""
     monkeypatch.setenv("PLANC_NETWORK_MODE", "loopback")
-    assert "can change files outside the project" in find_gaps(folder).warning("it")
+    warning = find_gaps(folder).warning("it")
+    assert "reach your own databases" in warning
+    assert ("can change files outside the project" in warning) != landlock.is_available()

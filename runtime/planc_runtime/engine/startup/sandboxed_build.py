@@ -41,7 +41,7 @@ def build_in_sandbox(
         variables = _variables(service, config, scratch)
         request = SandboxRequest(argv, begins_with=stores.before, withholds_in=stores.after)
         if gaps.sandbox and traits.sandboxes:
-            request = replace(request, in_copy=True)
+            request = replace(request, in_copy=True, writable=[scratch])
             return run_build(LAUNCHER, config.root, {**variables, **request.variables()})
         if gaps.sandbox:
             # The nodes of this backend could not get the outputs from a copy.

@@ -27,6 +27,7 @@ def control_strategy(control: str | None, *, survey: bool = False) -> Strategy:
         defect=control,
         overtime=0.0 if survey else Strategy().overtime,
         proves_operations=False,
+        keeps_commands_private=True,
     )
 
 

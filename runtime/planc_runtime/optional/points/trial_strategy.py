@@ -18,6 +18,7 @@ def trial_strategy(request: SessionRequest) -> Strategy:
         # A hunt asks which other checks fail too, and tells a late recovery from none.
         takes_shortcuts=False,
         overtime=LONGEST_OVERTIME,
+        keeps_commands_private=True,
     )
     if request.stop_at is not None:
         strategy = _stopping_at(request.stop_at, strategy)

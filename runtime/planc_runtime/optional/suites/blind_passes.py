@@ -1,8 +1,8 @@
 """Check that a test command which has passed could also have failed.
 
 k6 without thresholds, or any command behind a pipe, exits with 0 whatever the cluster does. Unless
-the scenario's own executions decide, the command runs once more against a broken stub. That
-comes last, because the command may also change other clusters.
+the scenario's own executions decide, the command runs once more against a broken stub, and on
+private files. That comes last, because the command may also change other clusters.
 """
 
 from __future__ import annotations
@@ -14,9 +14,10 @@ from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.overload.patience import Patience
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.interfaces.backend import IsolatesFiles
 from planc_runtime.optional.suites.command import SuiteCommand
 from planc_runtime.optional.suites.execution import Execution
-from planc_runtime.optional.suites.stub import Breakage, Stub
+from planc_runtime.optional.suites.stub import Breakage, CannotStub, Stub
 
 _FACTOR, _MARGIN = 1.5, 3.0
 """A command that takes this much longer than before is retrying, so it has noticed the errors."""
@@ -53,9 +54,14 @@ class BlindPassCheck:
     async def _provoked(self) -> BlindPass | None:
         for wanted in (each for each in self._needed() if each not in self._tried):
             self._tried.add(wanted)
+            earlier = self._hindrances()
             execution, stub = await self.against(wanted)
             if self.passes(execution):
                 return BlindPass(execution, f"against {stub}")
+            if hindrances := self._hindrances() - earlier:
+                raise CannotStub(min(hindrances))
+            if execution.status is not None and not (stub.was_reached or stub.has_broken):
+                raise CannotStub("on private files, the command failed before it connected")
             if execution.status is None:
                 self.recorder.remark(
                     f"{self.command.suite.name} was still running after "
@@ -63,6 +69,11 @@ class BlindPassCheck:
                     "so planc assumes that it retries and would fail"
                 )
         return None
+
+    def _hindrances(self) -> set[str]:
+        """Return what may have failed the command instead of the stub."""
+        world = self.command.topology.world
+        return set(world.hindrances() if isinstance(world, IsolatesFiles) else ())
 
     async def against(
         self, breakage: Breakage, *, may_relay: bool = True

@@ -23,13 +23,14 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import CanExec, HostCommand
 from planc_runtime.interfaces.node_commands import Unmeasured
+from planc_runtime.interfaces.sandboxes import HasPrivateFiles, Locate
 from planc_runtime.optional.suites.environment import hidden_variables, variables
 from planc_runtime.optional.suites.execution import Execution
 from planc_runtime.optional.suites.localhost import forwarding, has_own_network
 from planc_runtime.optional.suites.observation import observing
 from planc_runtime.optional.suites.output import keep_output
 from planc_runtime.optional.suites.reports import Reports
-from planc_runtime.optional.suites.stub import Stub
+from planc_runtime.optional.suites.stub import CannotStub, Stub
 from planc_runtime.optional.suites.traffic import Traffic
 from planc_runtime.plan.entities import Suite
 from planc_runtime.plan.nodeset import NodeSet
@@ -78,7 +79,8 @@ class SuiteCommand:
         private = TemporaryDirectory(prefix=SUITE_OUTPUT, dir=parent, ignore_cleanup_errors=True)
         with private as folder, closing(self._reports):
             junit = Path(folder, "junit.xml")
-            command = await self._command(nodes, junit, Path(folder, "output"))
+            locate = await self._private_files(stub)
+            command = await self._command(nodes, junit, Path(folder, "output"), locate)
             start = now()
             async with AsyncExitStack() as stack:
                 if stub is None:
@@ -93,9 +95,22 @@ class SuiteCommand:
                 finally:
                     output = keep_output(command.output, self._log(stub), start)
             report = None if status is None else self._reports.read(status)
-            if stub is not None:
-                self._reports.undo()
         return Execution(start, now(), traffic, status, report, output)
+
+    async def _private_files(self, stub: Stub | None) -> Locate | None:
+        """Return None if the execution belongs to the scenario as it is written. Raises CannotStub.
+
+        Any other would leave the results of a failure that planc has caused in the user's files.
+        """
+        config, world = self.config, self.topology.world
+        is_changed = config.strategy.keeps_commands_private or config.options.plant
+        if not (stub or is_changed or config.comparison_of):
+            return None
+        if isinstance(world, HasPrivateFiles):
+            return await world.private_files()
+        if stub is not None:
+            raise CannotStub("this backend cannot keep the command from your files")
+        return None
 
     def _log(self, stub: Stub | None) -> Path:
         """The errors of a stub must not be mistaken for those of the cluster."""
@@ -108,7 +123,7 @@ class SuiteCommand:
         return self.config.folder / log.log
 
     async def _command(
-        self, nodes: Sequence[ClusterNode], junit: Path, output: Path
+        self, nodes: Sequence[ClusterNode], junit: Path, output: Path, locate: Locate | None
     ) -> HostCommand:
         root, what = self.config.root.absolute(), f"the workload {self.suite.name}"
         names = {**nodes[0].names(), "node": NodeSet((nodes[0],), single=True), "junit": str(junit)}
@@ -132,10 +147,11 @@ class SuiteCommand:
             named = [root / word for word in words_in([program, *arguments])]
             require_real_files(named, what, self.config)
         command_coverage.skip(Unmeasured.TESTS, [program], root, env)
-        arguments = await self._reports.prepare(program, arguments, junit)
+        arguments = await self._reports.prepare(program, arguments, junit, locate)
         settings = str(root), str(output), ",".join(hidden_variables(env))
         output.touch()  # noqa: ASYNC240
-        return HostCommand((*_LAUNCHER, *settings, program, *arguments), output, env=env)
+        argv = (*_LAUNCHER, *settings, program, *arguments)
+        return HostCommand(argv, output, env=env, is_private=locate is not None)
 
     async def _wait_for(self, command: HostCommand, is_overdue: Callable[[], bool]) -> int | None:
         assert isinstance(self.topology.world, CanExec)

@@ -39,12 +39,6 @@ class Snapshot:
         # An old file may have been beyond the limit of the first search.
         return stamp[0] >= self._time - _CLOCK_SLACK
 
-    def restore(self, path: Path) -> None:
-        """Give a report its earlier content, if it had one."""
-        if path in self._reports:
-            with suppress(OSError):
-                path.write_bytes(self._reports[path])
-
     def cases(self, path: Path) -> list[Case]:
         with suppress(InvalidReport):
             return parse_cases(self._reports.get(path, b"")) or []

@@ -27,6 +27,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from planc_host.atomic_files import write_atomically
+from planc_runtime.interfaces.sandboxes import Locate, PrivatePath
 from planc_runtime.optional.suites.junit import Report, tally
 from planc_runtime.optional.suites.junit_cases import Case, InvalidReport, Outcome, parse_cases
 from planc_runtime.optional.suites.launcher import VERSIONS, WATCHED
@@ -68,8 +69,14 @@ class Reports:
     _execution: _Prepared | None = None
     _turn: Turn | None = None
 
-    async def prepare(self, program: str, arguments: Sequence[str], junit: Path) -> list[str]:
-        """Wait until the command may run, and return its arguments. `junit` is in a new folder."""
+    async def prepare(
+        self, program: str, arguments: Sequence[str], junit: Path, locate: Locate | None = None
+    ) -> list[str]:
+        """Wait until the command may run, and return its arguments. `junit` is in a new folder.
+
+        `locate` is given if the command works on private files.
+        """
+        locate = locate or (lambda path: PrivatePath(path, path))
         self.root = self.root.absolute()
         key = repr((self.workload, program, [e.replace(str(junit), "") for e in arguments]))
         record = self.root / _RECORDS / f"{hashlib.sha256(key.encode()).hexdigest()[:20]}.json"
@@ -78,10 +85,13 @@ class Reports:
         names = self._habit.named if self._is_known else ()
         private = {name: junit.with_name(f"{i}-{Path(name).name}") for i, name in enumerate(names)}
         arguments = [_redirected(each, private) for each in arguments]
-        named = self._named(arguments, junit)
-        watched = [junit, *private.values(), *named.values()]
-        junit.with_name(WATCHED).write_bytes(b"\0".join(map(bytes, watched)))
-        folders = [self.root] if self._turn else []
+        places = {name: locate(path) for name, path in self._named(arguments, junit).items()}
+        named = {name: each.readable for name, each in places.items()}
+        own = [junit, *private.values()]
+        for_launcher = [*own, *(each.named for each in places.values())]
+        junit.with_name(WATCHED).write_bytes(b"\0".join(map(bytes, for_launcher)))
+        watched = [*own, *named.values()]
+        folders = [locate(self.root).readable] if self._turn else []
         before = Snapshot([*named.values(), *search(folders, junit)])
         self._execution = _Prepared(
             arguments, junit, has_shell, record, named, watched, folders, before
@@ -104,12 +114,6 @@ class Reports:
         if shared or (not self._is_known and (status == 0 or own.documents)):
             self._learn(ran, shared)
         return whole.report(status)
-
-    def undo(self) -> None:
-        """Restore the project's reports, which a CI job may publish."""
-        assert self._execution is not None
-        for path in self._execution.changed_files():
-            self._execution.before.restore(path)
 
     def close(self) -> None:
         if self._turn is not None:

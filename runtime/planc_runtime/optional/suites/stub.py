@@ -29,7 +29,7 @@ class Breakage(Enum):
 
 
 class CannotStub(Exception):
-    """The command would reach a node all the same."""
+    """The command would reach a node all the same, or its failure would show nothing."""
 
 
 @dataclass(slots=True)
@@ -38,6 +38,7 @@ class Stub:
     breakage: Breakage
     relayed: int = 0
     """The number of requests that the nodes still answer, before the stub breaks."""
+    was_reached: bool = False
     _has_denied: bool = False
     _admitted: int = 0
     _servers: list[asyncio.Server] = field(default_factory=list)
@@ -111,6 +112,7 @@ class Stub:
     def _accept(
         self, target: tuple[str, int], reader: asyncio.StreamReader, writer: asyncio.StreamWriter
     ) -> None:
+        self.was_reached = True
         handler = asyncio.create_task(self._serve(StubConnection(reader, writer), target))
         self._handlers.add(handler)
         handler.add_done_callback(self._handlers.discard)

@@ -8,15 +8,17 @@ import shlex
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
 from planc.errors import UsageError
 from planc_host import project_environment
 from planc_host.atomic_files import discard
+from planc_host.confinement import Confinement
 from planc_host.project_copy import ProjectCopy
 from planc_host.system_calls.processes import KILL, signal_group
 from planc_runtime.sandbox_request import LAUNCHER, SandboxRequest
@@ -89,25 +91,31 @@ class RecordedCommand:
             env = {name: value for name, value in env.items() if name not in _DISPLAYS}
             env |= {"PWD": str(self._root), **replace(sandbox, argv=argv).variables()}
             return self._execute([*LAUNCHER], self._root, env, pause)
-        with self._copied_project() as copy:
+        with self._copied_project() as (copy, confinement):
             env = copy.relocated_values(env) | {"PWD": str(copy.root)}
-            return self._execute([*map(copy.relocated, argv)], copy.root, env, pause)
+            argv = [*map(copy.relocated, argv)]
+            if confinement is not None:
+                env |= SandboxRequest(argv, confinement=confinement).variables()
+                argv = [*LAUNCHER]
+            return self._execute(argv, copy.root, env, pause)
 
     @contextmanager
-    def _copied_project(self) -> Iterator[ProjectCopy]:
-        scratch = tempfile.mkdtemp(prefix="planc-sandbox-")
-        try:
-            copy = ProjectCopy(self._root, Path(scratch))
+    def _copied_project(self) -> Iterator[tuple[ProjectCopy, Confinement | None]]:
+        with ExitStack() as cleanup:
+            scratch = Path(tempfile.mkdtemp(prefix="planc-sandbox-"))
+            cleanup.callback(discard, scratch)
+            copy, confinement = ProjectCopy(self._root, scratch), None
             try:
                 copy.make()
+                if sys.platform == "linux":
+                    confinement = Confinement.create(copy, scratch, scratch / ".tmp")
+                    cleanup.callback(confinement.claims.remove_entries)
             except OSError as error:
                 raise UsageError(
                     f"cannot copy the project for the command `{self.name}`: {error}",
                     "free some space in the folder for temporary files, or set TMPDIR",
                 ) from error
-            yield copy
-        finally:
-            discard(scratch)
+            yield copy, confinement
 
     def _execute(
         self, argv: list[str], folder: Path, env: Mapping[str, str], pause: Callable[[], object]

@@ -43,6 +43,7 @@ from planc_runtime.interfaces.fault_rules import (
 from planc_runtime.interfaces.images import ProjectRun
 from planc_runtime.interfaces.node import Launch, Placement
 from planc_runtime.interfaces.node_commands import NODE_PROGRAMS, CommandResult, NodeCommand
+from planc_runtime.interfaces.sandboxes import Locate
 from planc_runtime.optional.backends.docker import (
     capabilities,
     host_command_server,
@@ -272,10 +273,20 @@ class DockerWorld(InterceptedWorld):
             require_host(f"`{command.argv[0]}` runs on this host, where it may write any file")
             has_image = self._has_image(command.launch)
             command = await self._project.for_command(command, has_image=has_image)
+        elif command.is_private:
+            command = self._project.confined(command)
         host = self.network.host_of(host)
         await self._holders.ready({host})
         self.network.place(host)
         return await host_commands.start(self._settings.directory, host, command)
+
+    async def private_files(self) -> Locate:
+        """See `HasPrivateFiles`."""
+        return await self._project.private_files()
+
+    def hindrances(self) -> Sequence[str]:
+        """See `IsolatesFiles`."""
+        return self._project.refusals()
 
     def open_socket_channel(self) -> int:
         return self.network.open_socket_channel()

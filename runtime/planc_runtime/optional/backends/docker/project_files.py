@@ -1,13 +1,16 @@
 """The project as the programs of this host see it on `docker`.
 
 Their containers mount it read-only. A copy, which takes time, replaces it once something may write
-there: a node with `sandbox`, or a node's command that runs outside any container.
+there: a node with `sandbox`, a node's command that runs outside any container, or an execution of
+a test command that planc adds.
 """
 
 from __future__ import annotations
 
 import asyncio
+import os
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -19,7 +22,10 @@ from planc_runtime.backend_support.launch.copied_project import CopiedProject
 from planc_runtime.backend_support.launch.project_links import link_project
 from planc_runtime.interfaces.backend import HostCommand, Settings
 from planc_runtime.interfaces.node import Launch
+from planc_runtime.interfaces.sandboxes import Locate, PrivatePath
 from planc_runtime.optional.backends.docker.host_image_builder import bind_mount
+from planc_runtime.sandbox_request import LAUNCHER, SandboxRequest
+lazy from planc_host.confinement import Confinement
 
 
 class ProjectFiles:
@@ -29,6 +35,8 @@ class ProjectFiles:
         self._links = settings.directory.absolute() / f"{SANDBOX_STORE}-links"
         self._lock = asyncio.Lock()
         self._copy: CopiedProject | None = None
+        self._confinement: Confinement | None = None
+        self._refusals = settings.directory.absolute() / SANDBOX_STORE / ".planc-refusals"
 
     async def for_node(self, launch: Launch, mounts: Sequence[Any]) -> list[Any]:
         """Return the mounts of a node without an image, with the copy in the project's place."""
@@ -56,7 +64,36 @@ class ProjectFiles:
         await self._make_copy()
         return replace(command, argv=argv, launch=relocated)
 
+    async def private_files(self) -> Locate:
+        """See `HasPrivateFiles`."""
+        await self._make_copy()
+        async with self._lock:
+            if self._copy is not None and self._confinement is None:
+                self._confinement = await self._copy.confine()
+        return self._locate
+
+    def confined(self, command: HostCommand) -> HostCommand:
+        """Return a command that can change only the copy. Call this after `private_files`."""
+        if (copy := self._copy) is None:
+            return command
+        argv = [*map(copy.relocated, command.argv)]
+        request = SandboxRequest(argv, confinement=self._confinement, refusals=str(self._refusals))
+        env = copy.relocated_values({**os.environ, **command.env})
+        return replace(command, argv=LAUNCHER, env={**env, **request.variables()})
+
+    def refusals(self) -> list[str]:
+        """Return a clause for each change that such a command was refused."""
+        with suppress(FileNotFoundError):
+            return [*dict.fromkeys(os.fsdecode(self._refusals.read_bytes()).splitlines())]
+        return []
+
+    def _locate(self, path: Path) -> PrivatePath:
+        named = path if self._copy is None else self._copy.relocated_path(path)
+        return PrivatePath(named, named)
+
     def close(self) -> None:
+        if self._confinement is not None:
+            self._confinement.claims.remove_entries()
         if self._planned is not None:
             self._planned.close()
         discard(self._links)

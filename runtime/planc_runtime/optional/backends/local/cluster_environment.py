@@ -9,7 +9,7 @@ import contextlib
 import contextvars
 import shutil
 import time
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, nullcontext
 from pathlib import Path
 from random import Random
@@ -60,7 +60,7 @@ from planc_runtime.optional.linux.supervisor.client import SupervisorClient
 from planc_vocabulary.disk_outcomes import ChosenOutcome
 
 if TYPE_CHECKING:
-    from planc_runtime.interfaces.sandboxes import PrivatePath, SandboxHolder
+    from planc_runtime.interfaces.sandboxes import Locate, SandboxHolder
     from planc_runtime.interfaces.setups import SharedSetup
 
 ON_ANY_NETWORK = frozenset(
@@ -163,7 +163,7 @@ class LocalWorld(InterceptedWorld):
         """See `HasSandbox`."""
         return self._private.prepare_sandbox(withheld)
 
-    async def private_files(self) -> Callable[[Path], PrivatePath]:
+    async def private_files(self) -> Locate:
         """See `HasPrivateFiles`."""
         return self._private.locate
 

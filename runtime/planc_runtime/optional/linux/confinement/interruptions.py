@@ -1,7 +1,7 @@
 """Detector of calls that have failed with EINTR only because planc intercepts them.
 
-Until a call is received, a signal interrupts it. The kernel starts it again unless the handler lacks
-SA_RESTART, and programs do not expect that error of `rename` or `mkdir`.
+Until a call is received, a signal interrupts it. The kernel starts it again unless the handler
+lacks SA_RESTART, and programs do not expect that error of `rename` or `mkdir`.
 """
 
 import os

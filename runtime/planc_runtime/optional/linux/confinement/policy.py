@@ -5,14 +5,10 @@ import re
 from collections.abc import Mapping
 from contextlib import suppress
 
-from planc_host.system_calls import landlock
 from planc_host.confinement import Confinement
+from planc_host.shared_temporary_folders import entry_above, shared_folders
+from planc_host.system_calls import landlock
 from planc_runtime.optional.linux.confinement.file_changes import Effect
-from planc_runtime.optional.linux.confinement.shared_folders import (
-    Claims,
-    entry_above,
-    shared_folders,
-)
 
 _OF_KERNEL = ("/dev", "/proc")
 _OPTIONAL_FILES = re.compile(r"/(__pycache__|hsperfdata_[^/]+)(/|$)")
@@ -31,7 +27,7 @@ class WritePolicy:
     """The policy for programs whose environment is `env`. No path that it gets has links."""
 
     def __init__(self, confinement: Confinement, env: Mapping[str, str]) -> None:
-        self._confinement, self._claims = confinement, Claims(confinement.claims)
+        self._confinement, self._claims = confinement, confinement.claims
         self._bytecode = env.get("PYTHONPYCACHEPREFIX")
 
     def allows(self, effect: Effect, path: str) -> bool:

@@ -7,8 +7,9 @@ import sys
 from collections.abc import Callable, Mapping, Sequence
 from typing import NoReturn
 
-from planc_host.system_calls.parent_death import die_with_parent
 from planc_host.confinement import Confinement
+from planc_host.system_calls import landlock
+from planc_host.system_calls.parent_death import die_with_parent
 from planc_runtime.optional.linux.confinement import policy
 from planc_runtime.optional.linux.confinement.write_guard import UNWATCHED, WriteGuard
 from planc_runtime.optional.linux.process import libc
@@ -39,7 +40,8 @@ def run(
     with receiver:
         _, listeners, _, _ = socket.recv_fds(receiver, 1, 1)
     if not listeners:
-        report(UNWATCHED)
+        if landlock.is_available():
+            report(UNWATCHED)
         return libc.shell_status(os.waitpid(child, 0)[1])
     broker = SyscallBroker(listeners[0])
     seccomp.hand_over_cpu(listeners[0])
@@ -49,6 +51,15 @@ def run(
             exits.drain()
         broker.take()
     return libc.shell_status(ended[1])
+
+
+def report_refusal(clause: str, file: str | None = None) -> None:
+    """Add a line to a file, or else to the command's own errors."""
+    if file is None:
+        print(f"note: {clause}", file=sys.stderr, flush=True)
+        return
+    with open(file, "ab") as lines:
+        lines.write(os.fsencode(f"{clause}\n"))
 
 
 def _execute(

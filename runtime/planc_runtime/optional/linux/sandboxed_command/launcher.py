@@ -13,10 +13,12 @@ import sys
 import tempfile
 from collections.abc import Sequence
 from contextlib import ExitStack, suppress
+from functools import partial
 from pathlib import Path
 from typing import NoReturn
 
 from planc_host.atomic_files import discard
+from planc_host.confinement import Confinement
 from planc_host.file_view import builder
 from planc_host.file_view.changes import ChangeReader
 from planc_host.file_view.mount_table import MountTable
@@ -29,7 +31,11 @@ from planc_runtime.optional.linux.detection import network_mode
 from planc_runtime.optional.linux.netns import sandbox_holder
 from planc_runtime.optional.linux.netns.localhost_forwarding import LOCALHOST
 from planc_runtime.optional.linux.process import libc, process_tree_signals
-from planc_runtime.optional.linux.sandboxed_command import copied_build, download_policy
+from planc_runtime.optional.linux.sandboxed_command import (
+    confined_command,
+    copied_build,
+    download_policy,
+)
 from planc_runtime.optional.linux.sandboxed_command.build_outputs import BuildOutputs
 from planc_runtime.optional.linux.sandboxed_command.gateway import Gateway
 from planc_runtime.optional.linux.supervisor.spawn import restore_signals
@@ -39,13 +45,14 @@ _ON_DISK = "/var/tmp"
 """/tmp is often in memory, and a build can write gigabytes."""
 _HOSTS = "/etc/hosts"
 _SSH_AGENT = "SSH_AUTH_SOCK"
-_CANNOT_EXECUTE = 126
 
 
 def main() -> None:
     request = SandboxRequest(**json.loads(os.environ.pop(VARIABLE)))
     _detach()
     try:
+        if request.confinement is not None:
+            sys.exit(_run_confined(request, Confinement(*request.confinement)))
         if request.in_copy:
             sys.exit(copied_build.build(request, _end_processes))
         if request.holder is None:
@@ -69,6 +76,14 @@ def _detach() -> None:
     die_with_parent(signal.SIGTERM)
     if os.getppid() != parent:
         sys.exit(1)
+
+
+def _run_confined(request: SandboxRequest, confinement: Confinement) -> int:
+    report = partial(confined_command.report_refusal, file=request.refusals)
+    try:
+        return confined_command.run(request.argv, os.getcwd(), os.environ, confinement, report)
+    finally:
+        _end_processes()
 
 
 def _in_new_sandbox(request: SandboxRequest) -> int:
@@ -157,7 +172,7 @@ def _execute(request: SandboxRequest, holder: int, network: int) -> NoReturn:
     except OSError as error:
         print(f"{error.filename or request.argv[0]}: {error.strerror}", file=sys.stderr, flush=True)
     finally:
-        os._exit(_CANNOT_EXECUTE)
+        os._exit(confined_command.CANNOT_EXECUTE)
 
 
 def _name_localhost(names: Sequence[str]) -> None:

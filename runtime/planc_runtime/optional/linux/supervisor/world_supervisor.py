@@ -26,7 +26,7 @@ from planc_runtime.optional.linux.supervisor.json_lines import LineBuffer, Messa
 from planc_runtime.optional.linux.supervisor.node_supervisor import NodeSupervisor
 from planc_runtime.optional.linux.supervisor.reaper import fork_reaper, watch
 lazy from planc_host.confinement import Confinement
-lazy from planc_runtime.optional.linux.confinement.shared_folders import Claims
+lazy from planc_host.shared_temporary_folders import Claims
 
 
 class _NodeConnection:
@@ -130,7 +130,7 @@ class Supervisor:
         if message.get("confinement"):
             import planc_runtime.optional.linux.confinement.write_guard
 
-            self._claims.add(Claims(Confinement(*message["confinement"]).claims))
+            self._claims.add(Confinement(*message["confinement"]).claims)
         if message.get("seat"):
             import planc_runtime.optional.linux.sharing.guard  # noqa: F401
         try:

@@ -31,7 +31,7 @@ def entry_above(path: str) -> str | None:
 class Claims:
     """The entries that the programs of one confinement have added, as links in a folder."""
 
-    _folder: Path
+    folder: Path
 
     def __contains__(self, entry: str) -> bool:
         return self._link(entry).is_symlink()
@@ -47,9 +47,9 @@ class Claims:
     def remove_entries(self) -> None:
         """Call this after the programs have ended."""
         with suppress(FileNotFoundError):
-            for link in self._folder.iterdir():
+            for link in self.folder.iterdir():
                 discard(link.readlink())
                 link.unlink()
 
     def _link(self, entry: str) -> Path:
-        return self._folder / hashlib.sha256(os.fsencode(entry)).hexdigest()
+        return self.folder / hashlib.sha256(os.fsencode(entry)).hexdigest()
