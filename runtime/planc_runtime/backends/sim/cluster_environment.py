@@ -202,8 +202,8 @@ class SimWorld(FaultMixin, WatchedWorld):
         incarnation = Incarnation(placement.name, node.host, self.loop, seed, self._next_pid(), log)
         if (remarks := self.on_output) is not None:
             # Run outside the node, so that files that the callback opens do not close with it.
-            outside = self.loop.kernel.context
-            incarnation.wrote = lambda size, now: outside.copy().run(
+            outside = self.loop.kernel
+            incarnation.wrote = lambda size, now: outside.run(
                 remarks, node.log.path.name, size, now
             )
         incarnation.private_state = PrivateState(launch.path, launch.env)

@@ -1,14 +1,32 @@
-"""The simulated process whose code is running."""
+"""The simulated process whose code is running.
 
-from __future__ import annotations
+A node's code belongs to the node because the simulator has started its callback or its thread.
+A context variable cannot say that: a program may run any code in a `Context` of its own.
 
-import contextvars
-from typing import TYPE_CHECKING
+planc's code also acts as other hosts, by entering a context from `World.host`. For every process
+that is not a node, the label of the current context therefore takes precedence.
+"""
 
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.process import Process
+import threading
+from collections.abc import Callable
+from contextvars import ContextVar
 
-PROCESS: contextvars.ContextVar[Process | None] = contextvars.ContextVar("process", default=None)
+lazy from planc_runtime.backends.sim.process import Process
+
+CONTEXT_OWNER: ContextVar[Process | None] = ContextVar("process", default=None)
+"""The label of the contexts that the simulator has made for a process, and of their copies."""
+
+
+class _Running(threading.local):
+    get: Callable[[], Process | None] = CONTEXT_OWNER.get
+    """Return the process whose code runs in this thread, or None outside a simulation.
+
+    Whoever runs a process's code assigns `Process.identify` to it. Every patched function calls
+    it, and this way no Python code runs.
+    """
+
+
+PROCESS = _Running()
 
 
 def current() -> Process | None:

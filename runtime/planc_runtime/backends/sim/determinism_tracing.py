@@ -36,6 +36,9 @@ class TracedLoop(SimLoop):
 
     call_soon_threadsafe = call_soon  # type: ignore[assignment]
 
+    def call_soon_as(self, *args: Any) -> Callback:
+        return self._traced(super().call_soon_as(*args))
+
     def call_later(self, *args: Any, **keywords: Any) -> Callback:  # type: ignore[override]
         return self._traced(super().call_later(*args, **keywords))
 

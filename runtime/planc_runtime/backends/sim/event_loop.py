@@ -98,7 +98,11 @@ class SimLoop(
         """Number of callbacks at one virtual instant after which the simulation is livelocked."""
 
     def _run_once(self) -> None:
+        self.controller.run(self._run_callbacks)
+
+    def _run_callbacks(self) -> None:
         """Run due callbacks and advance virtual time until the loop is stopped."""
+        running, controller = vars(PROCESS), self.controller.identify
         due, timers, kernel, modules = self._due, self._timers, self.kernel, self.modules
         spins, until_sample = 0, STRIDE
         while not self._stopping:
@@ -145,6 +149,7 @@ class SimLoop(
                     modules.leave()
                 else:
                     modules.switch(process.private_state)
+            running["get"] = process.identify
             try:
                 # Most callbacks have one argument, and unpacking it costs more than the call.
                 if len(handle.args) == 1:
@@ -153,6 +158,7 @@ class SimLoop(
                     handle.context.run(handle.call, *handle.args)
             except BaseException as error:
                 self._failed(handle, error)
+            running["get"] = controller
             if spins > self.livelock:
                 raise self.budget.livelock() or Livelock(self.now, due)
 
@@ -174,7 +180,7 @@ class SimLoop(
                 if self._stop_wanted:
                     raise ProcessGone
                 self._stopping = False
-                self.controller.context.copy().run(self._run_once)
+                self._run_once()
         except (NothingScheduled, Livelock, OverBudget) as error:
             # The error must not propagate through the node's code, which could catch it.
             stuck = error if isinstance(error, PlancError) else None
@@ -209,10 +215,13 @@ class SimLoop(
             return
         if handle.process is not self.active:
             self.activate(handle.process)
+        before, PROCESS.get = PROCESS.get, handle.process.identify
         try:
             handle.context.run(handle.call, *handle.args)
         except BaseException as error:
             self._failed(handle, error)
+        finally:
+            PROCESS.get = before
 
     def activate(self, process: Process) -> None:
         if process is not self.kernel:
@@ -231,7 +240,7 @@ class SimLoop(
             if isinstance(error, (KeyboardInterrupt, SystemExit)):
                 raise error
         elif isinstance(error, SystemExit):
-            process.exit(exit_code(error))
+            process.leave(exit_code(error))
             return
         context = {"message": f"Exception in callback {name_of(handle)}", "exception": error}
         handle.context.run(self.call_exception_handler, context)
@@ -254,7 +263,7 @@ class SimLoop(
             self.background.note(process, future, context.get("exception"), self.now)
         else:
             self._exception_handler = process.exception_handler
-            process.context.copy().run(super().call_exception_handler, context)
+            process.run(super().call_exception_handler, context)
 
     def halt(self, error: PlancError) -> None:
         """End the run with an error that callbacks cannot catch."""

@@ -321,9 +321,12 @@ def wrap_raw_file(
         kind = io.BufferedRandom if "+" in mode else io.BufferedWriter
         kind = kind if raw.process.steps is None else serialized(kind)
     buffer = kind(raw, size)
+    flushed_at_exit = raw.process.exit_handlers.buffered_files if raw.writable() else {}
+    flushed_at_exit[buffer] = None
     if binary:
         return buffer
     encoding, errors, newline = text
     wrapper = io.TextIOWrapper(buffer, encoding, errors, newline, line_buffering=buffering == 1)
     wrapper.mode = mode  # type: ignore[misc]
+    flushed_at_exit[wrapper] = None
     return wrapper

@@ -39,8 +39,7 @@ class AsyncGeneratorMixin(_Base):
         """Close an abandoned generator in its own process, unless that process is dead."""
         _, process = self._generators.pop(id(agen), (None, self.controller))
         if not process.dead and not self.is_closed():
-            context = process.context.copy()
-            self.call_soon(lambda: self.create_task(agen.aclose()), context=context)
+            process.run(self.call_soon, lambda: self.create_task(agen.aclose()))
 
     def generators_of(self, process: Process) -> list[Any]:
         """Return the unfinished async generators of a process."""

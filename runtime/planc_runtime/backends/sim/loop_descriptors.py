@@ -32,7 +32,7 @@ class _Handler:
         self._watch = Watch(
             lambda: loop.sockets.events(number, event) & ~POLLNVAL,
             real=loop.is_real_descriptor(number),
-            wake=lambda: loop.call_soon(self._run, context=self._context),
+            wake=lambda: loop.call_soon_as(process, self._context, self._run),
         )
         self._arm()
 

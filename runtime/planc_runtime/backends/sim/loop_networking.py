@@ -256,7 +256,9 @@ class NetworkingMixin(_Base):
         listener.tls_timeouts = (ssl_handshake_timeout, ssl_shutdown_timeout)
         listener.context = copy_context() if context is None else context
         for transport in listener.queue:
-            self.call_soon(accept, listener, transport, context=listener.context.copy())
+            self._loop().call_soon_as(
+                listener.process, listener.context.copy(), accept, listener, transport
+            )
 
     def _stop_serving(self, sock: Any) -> None:
         sock.owner.close()

@@ -14,7 +14,7 @@ from heapq import heapify, heappush
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.sim.callbacks import Callback
-from planc_runtime.backends.sim.current_process import PROCESS
+from planc_runtime.backends.sim.current_process import CONTEXT_OWNER, PROCESS
 from planc_runtime.backends.sim.host import Host
 from planc_runtime.backends.sim.process import Process
 
@@ -23,6 +23,9 @@ if TYPE_CHECKING:
     class _Base(asyncio.BaseEventLoop):
         kernel: Process
         controller: Process
+        active: Process | None
+
+        def owner_of_task(self, task: asyncio.Task[Any]) -> Process | None: ...
 else:
     _Base = object
 
@@ -50,20 +53,49 @@ class SchedulingMixin(_Base):
             return process.monotonic()
         return clock.base + (process.read_time() - clock.anchor)
 
+    def owner_of(self, callback: object, context: Context) -> Process:
+        """Return the process of a callback that is being scheduled with an explicit context.
+
+        A node may pass any context, also one that a shared module has kept from another node.
+        """
+        labelled = context.get(CONTEXT_OWNER)
+        if labelled is not None and not labelled.is_node:
+            return labelled
+        task = getattr(callback, "__self__", None)
+        if isinstance(task, asyncio.Task) and (owner := self.owner_of_task(task)):
+            return owner
+        running = PROCESS.get() or self.controller
+        return running if running.is_node else labelled or running
+
     def call_soon(  # type: ignore[override]
         self, callback: Callable[..., object], *args: Any, context: Context | None = None
     ) -> Callback:
         if context is None:
-            context = copy_context()
-        process = context.get(PROCESS) or self.controller
+            context, process = copy_context(), PROCESS.get()
+        else:
+            # Every future passes a context, so the usual cases of `owner_of` are spared the call.
+            process = context.get(CONTEXT_OWNER)
+            if process is None or (process.is_node and process is not self.active):
+                process = self.owner_of(callback, context)
+        handle = Callback()
+        handle.call, handle.args, handle.context = callback, args, context
+        handle.process, handle.follows_clock = process or self.controller, False
+        handle.due, handle.queued, handle.dropped = self.now, False, False
+        self._due.append(handle)
+        return handle
+
+    call_soon_threadsafe = call_soon  # type: ignore[assignment]
+
+    def call_soon_as(
+        self, process: Process, context: Context, callback: Callable[..., object], *args: Any
+    ) -> Callback:
+        """Schedule a callback of a process, whichever process is running."""
         handle = Callback()
         handle.call, handle.args, handle.context = callback, args, context
         handle.process, handle.follows_clock = process, False
         handle.due, handle.queued, handle.dropped = self.now, False, False
         self._due.append(handle)
         return handle
-
-    call_soon_threadsafe = call_soon  # type: ignore[assignment]
 
     def call_later(  # type: ignore[override]
         self,
@@ -73,8 +105,9 @@ class SchedulingMixin(_Base):
         context: Context | None = None,
     ) -> Callback:
         if context is None:
-            context = copy_context()
-        process = context.get(PROCESS) or self.controller
+            context, process = copy_context(), PROCESS.get() or self.controller
+        else:
+            process = self.owner_of(callback, context)
         start = process.busy_until
         if start < self.now:
             start = self.now
@@ -99,8 +132,9 @@ class SchedulingMixin(_Base):
         context: Context | None = None,
     ) -> Callback:
         if context is None:
-            context = copy_context()
-        process = context.get(PROCESS) or self.controller
+            context, process = copy_context(), PROCESS.get() or self.controller
+        else:
+            process = self.owner_of(callback, context)
         clock = process.host.clock
         due = clock.virtual(when) if clock.drift else clock.anchor + (when - clock.base)
         if due <= self.now and when > process.monotonic():

@@ -11,7 +11,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary
 
-from planc_runtime.backends.sim.current_process import PROCESS
+from planc_runtime.backends.sim.current_process import CONTEXT_OWNER, PROCESS
 from planc_runtime.backends.sim.deterministic_task_hashes import (
     SimFuture,
     SimTask,
@@ -49,10 +49,13 @@ class TaskMixin(_Base):
         context: Context | None = None,
         **options: Any,
     ) -> asyncio.Task[T]:
-        """Create a task for the process of its context, using that process's task factory."""
+        """Create a task of the running node, or else of the host that its context names."""
         self._task_number += 1
         label = f"Task-{self._task_number}" if name is None else str(name)
-        process = (PROCESS.get() if context is None else context.get(PROCESS)) or self.controller
+        process = PROCESS.get() or self.controller
+        if context is not None and not process.is_node:
+            labelled = context.get(CONTEXT_OWNER)
+            process = labelled or process
         if self._factories and (factory := self._factories.get(process)) is not None:
             # Eager tasks are created here, so that they are ordered too.
             if factory is not asyncio.eager_task_factory:
@@ -85,6 +88,12 @@ class TaskMixin(_Base):
 
     def get_task_factory(self) -> Any:
         return self._factories.get(PROCESS.get() or self.controller)
+
+    def owner_of_task(self, task: asyncio.Task[Any]) -> Process | None:
+        """Return the process of a task, or None if `create_task` has not made it."""
+        if isinstance(task, SimTask):
+            return task.process
+        return self._foreign[task][1] if task in self._foreign else None
 
     def tasks_of(self, process: Process | None = None) -> list[asyncio.Task[Any]]:
         """Return the unfinished tasks of one process, or of all live ones, in creation order."""

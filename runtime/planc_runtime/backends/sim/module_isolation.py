@@ -27,6 +27,7 @@ from typing import Any
 from planc_runtime.backends.sim import ordered_sets
 from planc_runtime.backends.sim.code_cache import CODE_CACHE
 from planc_runtime.backends.sim.current_process import current
+from planc_runtime.backends.sim.owned_finalizers import own_destructors
 from planc_runtime.backends.sim.package_sharing_policy import (
     ALWAYS_SHARED,
     PLANC,
@@ -272,6 +273,10 @@ class CachingLoader(importlib.machinery.SourceFileLoader):
 
     def compiled(self, fullname: str) -> CodeType | None:
         return super().get_code(fullname)
+
+    def exec_module(self, module: ModuleType) -> None:
+        super().exec_module(module)
+        own_destructors(module)
 
 
 class OrderingLoader(CachingLoader):

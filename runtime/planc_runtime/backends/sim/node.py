@@ -102,7 +102,7 @@ class SimNode:
         assert incarnation.private_state is not None
         try:
             with self._world.loop.modules.acting_as(incarnation.private_state):
-                main: Main = incarnation.context.copy().run(resolve, entry)
+                main: Main = incarnation.run(resolve, entry)
                 return main
         except ModuleNotFoundError as missing:
             if missing.name is None or not (module + ".").startswith(missing.name + "."):

@@ -54,6 +54,10 @@ class Incarnation(Process):
         self.ended_with = (0, 0)
         """Numbers of tasks and of open resources at exit."""
         self._main: asyncio.Task[int] | None = None
+        self._requested_status: int | None = None
+        """The status of a `sys.exit` outside the task of `main`."""
+        self._is_interrupted = False
+        """True if a `sys.exit` has ended the wait for other threads."""
         self._last_read_at = -1.0
         self._clock_reads = 0
 
@@ -82,7 +86,13 @@ class Incarnation(Process):
         await asyncio.wait([self._main])
         status = 0 if self._main.cancelled() else self._main.result()
         await self._cancel_remaining()
-        self.exit(status)
+        if self.has_threads:
+            await self._join_threads()
+        self.exit_handlers.run()
+        if self.busy_until > self.loop.now:
+            # The process lives, and can be killed, until its blocking calls have returned.
+            await asyncio.sleep(0)
+        self.exit(status if self._requested_status is None else self._requested_status)
 
     async def _guard(self, main: Main, info: NodeInfo) -> int:
         """Run `main` and convert its result to an exit status, as the interpreter does."""
@@ -112,19 +122,47 @@ class Incarnation(Process):
         generators = self.loop.generators_of(self)
         await asyncio.gather(*(each.aclose() for each in generators), return_exceptions=True)
 
+    async def _join_threads(self) -> None:
+        """Wait for the threads, first as asyncio.run does, and then as the interpreter does."""
+        threads, rested = self.threads, asyncio.Event()
+        threads.on_rest = rested.set
+        while threads.has_jobs():
+            await rested.wait()
+            rested.clear()
+        threads.main_has_ended = True
+        threads.shut_down_pools()
+        while threads.delay_exit() and not self._is_interrupted:
+            await rested.wait()
+            rested.clear()
+
+    def leave(self, status: int) -> None:
+        self._requested_status = status
+        if self._is_joining:
+            self._is_interrupted = True
+            self.threads.on_rest()
+        elif self._main is not None:
+            self._main.cancel()
+        else:
+            self.exit(status)
+
+    @property
+    def _is_joining(self) -> bool:
+        """True after asyncio.run would have returned, while other threads delay the exit."""
+        return self.has_threads and self.threads.main_has_ended
+
     def deliver(self, number: int) -> None:
         """Handle a signal. This runs as a callback of the process."""
         handler = self.signals.get(number)
         if handler is not None:
             handler()
-        elif number in (signal.SIGTERM, signal.SIGINT) and self._main is not None:
+        elif number in (signal.SIGTERM, signal.SIGINT) and self._main and not self._is_joining:
             self._main.cancel()
         elif number not in _HARMLESS:
             self.exit(-number)
 
     def signal(self, number: int) -> None:
         """Send a signal from outside. A paused process receives it when it is resumed."""
-        self.loop.call_soon(self.deliver, number, context=self.context.copy())
+        self.loop.call_soon_as(self, self.context.copy(), self.deliver, number)
 
     def log_text(self, text: str) -> None:
         """Write to the node's log. The output of a dead process is discarded."""
@@ -157,7 +195,7 @@ class Incarnation(Process):
     def dispose_leftovers(self) -> None:
         """Dispose of leftover tasks after the run, when their cleanup code can have no effect."""
         super().dispose_leftovers()
-        self.context.copy().run(self.leftovers.dispose)
+        self.run(self.leftovers.dispose)
 
 
 @dataclass

@@ -1,8 +1,8 @@
 """Simulated process, which owns the callbacks, open resources and random state of a node or client.
 
-Callbacks, open resources and random numbers belong to the process in whose context the code runs.
-Nothing else distinguishes one node from another. A process is `blocked`, and its callbacks are
-held, while it is paused, dead, in a blocking call, or CPU-throttled.
+Callbacks, open resources and random numbers belong to the process whose code is running; see
+`current_process`. Nothing else distinguishes one node from another. A process is `blocked`, and its
+callbacks are held, while it is paused, dead, in a blocking call, or CPU-throttled.
 """
 
 from __future__ import annotations
@@ -12,11 +12,14 @@ import math
 import random
 from collections import deque
 from collections.abc import Callable
+from functools import partial
+from itertools import repeat
 from typing import TYPE_CHECKING, Any, Protocol
 
 from planc_runtime.backends.sim import native_sockets
 from planc_runtime.backends.sim.callbacks import Callback
-from planc_runtime.backends.sim.current_process import PROCESS
+from planc_runtime.backends.sim.current_process import CONTEXT_OWNER, PROCESS
+from planc_runtime.backends.sim.exit_handlers import ExitHandlers
 from planc_runtime.backends.sim.readiness import Readiness
 from planc_runtime.backends.sim.threads import ThreadScheduler
 
@@ -58,6 +61,9 @@ class Process:
         self.handlers: dict[int, Any] = {}
         """The handlers that `signal.getsignal` returns."""
         self.last_uuid = 0
+        self.own_functions: dict[Any, Any] = {}
+        """Its copies of the standard library's functions that keep state in their globals."""
+        self.exit_handlers = ExitHandlers()
         self.exception_handler: Any = None
         self.private_state: PrivateState | None = None
         """Its private modules and environment. With None, it uses those of the test's
@@ -82,12 +88,24 @@ class Process:
         self._threads: ThreadScheduler | None = None
         self._seed = seed
         self._draining = False
-        self.context = contextvars.copy_context()
+        self.identify: Callable[[], Process | None] = (
+            repeat(self).__next__ if self.is_node else partial(CONTEXT_OWNER.get, self)
+        )
+        """What `PROCESS.get` is while the process runs."""
+        self.context = contextvars.Context() if self.is_node else contextvars.copy_context()
         self.context.run(self.enter)
 
     def enter(self) -> None:
-        """Bind the current context to this process."""
-        PROCESS.set(self)
+        """Label the current context as this process's."""
+        CONTEXT_OWNER.set(self)
+
+    def run[T](self, function: Callable[..., T], /, *args: Any) -> T:
+        """Call a function now as this process, whichever process is running."""
+        before, PROCESS.get = PROCESS.get, self.identify
+        try:
+            return self.context.copy().run(function, *args)
+        finally:
+            PROCESS.get = before
 
     @property
     def threads(self) -> ThreadScheduler:
@@ -185,6 +203,10 @@ class Process:
     def deliver(self, number: int) -> None:
         """Handle a signal. Only nodes implement this."""
         raise SystemExit(-number)
+
+    def leave(self, status: int) -> None:
+        """Begin an orderly exit, as after `sys.exit`. Only nodes implement this."""
+        raise SystemExit(status)
 
     def exit(self, status: int) -> None:
         """Exit with a status. Only nodes implement this."""

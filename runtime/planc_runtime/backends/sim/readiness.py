@@ -60,7 +60,7 @@ class Readiness:
         """Wake the watches that a change of a socket satisfies. None means any descriptor."""
         process = self._process
         if process.pauses and not process.suspended:
-            process.loop.call_soon(self._wake, source, context=process.context.copy())
+            process.loop.call_soon_as(process, process.context.copy(), self._wake, source)
         else:
             self._wake(source)
 

@@ -105,7 +105,9 @@ class Handshake:
         server.last_arrival = reply_time
         listener.queue[server] = None
         if listener.factory is not None:
-            self.loop.call_soon(accept, listener, server, context=listener.context.copy())
+            self.loop.call_soon_as(
+                listener.process, listener.context.copy(), accept, listener, server
+            )
         else:
             listener.changed()
         self.loop.at(reply_time, self._established, (near,), self._gate.context, self._gate)

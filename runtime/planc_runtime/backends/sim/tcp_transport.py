@@ -99,8 +99,11 @@ class StreamTransport(_FlowControlMixin):
         if server is not None:
             server._attach(self)
         if self._lost:
-            self.process.loop.call_soon(self._connection_lost, self._close_error, context=context)
+            self._call_soon(self._connection_lost, self._close_error)
         self.resume_reading()
+
+    def _call_soon(self, callback: Callable[..., object], *args: Any) -> None:
+        self.process.loop.call_soon_as(self.gate, self.context, callback, *args)
 
     def abandon(self, *, reset: bool = False) -> None:
         """Close an end that no program has accepted yet."""
@@ -196,7 +199,7 @@ class StreamTransport(_FlowControlMixin):
                 self._force_close(self._error)
         if reading:
             self._read_shut = True
-            self.process.loop.call_soon(self._read, context=self.context)
+            self._call_soon(self._read)
 
     def can_write_eof(self) -> bool:
         return True
@@ -213,7 +216,7 @@ class StreamTransport(_FlowControlMixin):
             # asyncio polls the socket again, so it sees EOF a second time.
             repeat_eof, self._at_eof = self._at_eof, False
             if self._inbox or repeat_eof or self._was_reset or self._read_shut:
-                self.process.loop.call_soon(self._read, context=self.context)
+                self._call_soon(self._read)
 
     def is_reading(self) -> bool:
         return self._reading and not self._closing
@@ -238,7 +241,7 @@ class StreamTransport(_FlowControlMixin):
             self._inbox.append(data)
             if not self._read_scheduled:
                 self._read_scheduled = True
-                self.process.loop.call_soon(self._scheduled_read, context=self.context)
+                self._call_soon(self._scheduled_read)
         elif self._inbox or not self._reading or self._read_shut or len(data) > MSS:
             self._inbox.append(data)
             self._read()
@@ -345,7 +348,7 @@ class StreamTransport(_FlowControlMixin):
     def reset(self) -> None:
         """Reset both ends, like a middlebox that sends RST in both directions."""
         self.reset_arrived()
-        self.peer.process.loop.call_soon(self.peer.reset_arrived, context=self.peer.context)
+        self.peer._call_soon(self.peer.reset_arrived)
 
     def release(self) -> None:
         """Close the connection because its process has ended. Buffered data is lost."""
@@ -426,7 +429,7 @@ class StreamTransport(_FlowControlMixin):
             if self.watcher is not None:
                 self.watcher()
             if self._protocol is not None:
-                self.process.loop.call_soon(self._connection_lost, error, context=self.context)
+                self._call_soon(self._connection_lost, error)
 
     def _connection_lost(self, error: Exception | None) -> None:
         self.process.disown(self)

@@ -13,6 +13,7 @@ A runnable thread starts after a random delay of 20 us to 2 ms.
 from __future__ import annotations
 
 import _thread
+import concurrent.futures.thread
 import math
 import random
 import sys
@@ -50,6 +51,8 @@ class SimThread:
     def __init__(self, process: Process, number: int, run: Callable[[], None]) -> None:
         self.process = process
         self.number = number
+        self.delays_exit = False
+        """True if an orderly exit of the process waits for it."""
         self.done = False
         self.lost = False
         """True if the watchdog abandoned it. It may then keep running unobserved."""
@@ -115,12 +118,14 @@ class SimThread:
         self.real = _thread.get_ident()
         try:
             if not self.process.dead:
-                self.process.context.copy().run(self._run)
+                self.process.run(self._run)
         except ProcessGone:
             pass
         finally:
             self.done = True
             self.ended.release()
+            if not self.process.dead:
+                self.process.run(self.process.threads.on_rest)
             self._yielded.release()
 
     def suspend(self, until: float | None) -> None:
@@ -151,8 +156,12 @@ class ThreadScheduler:
         self.paused: list[SimThread] = []
         """Threads that became due while the process was paused."""
         self.started: list[SimThread] = []
+        self.main_has_ended = False
+        """True while the process only waits for its other threads, or runs its exit handlers."""
         self.network_waits = 0
         """The number of threads, including the event loop's, that wait for a socket."""
+        self.on_rest: Callable[[], None] = lambda: None
+        """Called when a thread ends, or one of the default executor has no more jobs."""
         self._process = process
         self._random = random.Random(f"{seed}/threads")
         self._count = MAIN
@@ -169,6 +178,7 @@ class ThreadScheduler:
         """Run a thread of the program."""
         self._count += 1
         sim_thread = SimThread(self._process, self._count, lambda: _run(thread, sim_thread))
+        sim_thread.delays_exit = not thread.daemon
         self.started = [each for each in self.started if not each.done]
         self.started.append(sim_thread)
         sim_thread.wake(self.soon())
@@ -191,7 +201,27 @@ class ThreadScheduler:
             while self._jobs:
                 self._jobs.popleft()()
             self._idle.append(sim_thread)
+            self.on_rest()
             sim_thread.suspend(None)
+
+    def has_jobs(self) -> bool:
+        """Return whether the default executor is still working."""
+        return len(self._idle) < self._pool
+
+    def delay_exit(self) -> bool:
+        """Return whether a thread that is no daemon is still alive."""
+        return any(each.delays_exit and not each.done for each in self.started)
+
+    def shut_down_pools(self) -> None:
+        """Let the workers of each ThreadPoolExecutor end when they have done their jobs."""
+        workers: Any = vars(concurrent.futures.thread)["_threads_queues"]
+        for worker in list(workers):
+            sim_thread = vars(worker).get("planc_sim_thread")
+            is_own = sim_thread in self.started and not sim_thread.done
+            # A worker's first argument is a weak reference to its executor.
+            if is_own and (executor := worker._args[0]()) is not None:
+                sim_thread.delays_exit = True
+                executor.shutdown(wait=False)
 
     def resume(self) -> None:
         """Reschedule the threads that became due during a pause."""
@@ -318,7 +348,7 @@ def _run(thread: Any, sim_thread: SimThread) -> None:
     if (trace := threading.gettrace()) is not None:  # the tracer of coverage.py
         sys.settrace(trace)
     try:
-        thread.run()
+        thread._context.run(thread.run)
     except SystemExit, ProcessGone:
         pass
     except BaseException:

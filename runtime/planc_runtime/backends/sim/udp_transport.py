@@ -139,7 +139,7 @@ class DatagramTransport(asyncio.DatagramTransport):
         if self._unread + len(data) > RECEIVE_BUFFER:
             return False
         self._unread += len(data)
-        self.network.loop.call_soon(self._receive, data, source, context=self._context)
+        self.network.loop.call_soon_as(self.gate, self._context, self._receive, data, source)
         return True
 
     def _receive(self, data: bytes, source: tuple[str, int]) -> None:
@@ -169,7 +169,9 @@ class DatagramTransport(asyncio.DatagramTransport):
             self._closing = True
             self.release()
             self.process.disown(self)
-            self.network.loop.call_soon(self._protocol.connection_lost, None, context=self._context)
+            self.network.loop.call_soon_as(
+                self.gate, self._context, self._protocol.connection_lost, None
+            )
 
     def abort(self) -> None:
         self.close()

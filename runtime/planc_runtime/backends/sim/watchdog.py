@@ -57,7 +57,7 @@ class Watchdog:
         self._main = threading.get_ident()
         self._signal = spare_signal()
         self._places: tuple[CodeType, ...] = (
-            SimLoop._run_once.__code__,
+            SimLoop._run_callbacks.__code__,
             SimLoop.run_callback.__code__,
         )
 

@@ -5,7 +5,9 @@ from __future__ import annotations
 import datetime
 import logging
 import os
+import sched
 import time
+import timeit
 from typing import Any
 
 from planc_runtime.backends.sim import blocking_retry_loops
@@ -15,6 +17,7 @@ from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.process import Process
 
 _NANO = 1_000_000_000
+_WALL_CLOCKS = (time.CLOCK_REALTIME, getattr(time, "CLOCK_TAI", None))
 
 
 def apply(patches: Patches) -> None:
@@ -39,6 +42,9 @@ def apply(patches: Patches) -> None:
         patches.function(time, name, _at_wall_time(getattr(time, name)))
     patches.function(time, "asctime", _default_to_local_time(time.asctime, 0))
     patches.function(time, "strftime", _default_to_local_time(time.strftime, 1))
+    patches.defaults(sched.scheduler.__init__)
+    for function in (timeit.Timer.__init__, timeit.timeit, timeit.repeat):
+        patches.defaults(function)
     _patch_datetime(patches)
     patches.set(logging, "_startTime", EPOCH)
     _use_utc(patches)
@@ -51,7 +57,7 @@ def _sleep(process: Process, seconds: float) -> None:
 
 
 def _clock_gettime(process: Process, clock: int) -> float:
-    return process.wall() if clock == time.CLOCK_REALTIME else process.monotonic()
+    return process.wall() if clock in _WALL_CLOCKS else process.monotonic()
 
 
 def _at_wall_time(real: Any) -> Any:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import logging
 import sys
+import weakref
 from typing import Any
 
 from planc_runtime.backends.sim.current_process import PROCESS
@@ -67,7 +68,9 @@ def apply(patches: Patches) -> None:
 
     def init(self: logging.Handler, level: int | str = logging.NOTSET) -> None:
         real_init(self, level)
-        self.planc_owner = PROCESS.get()  # type: ignore[attr-defined]
+        self.planc_owner = owner = PROCESS.get()  # type: ignore[attr-defined]
+        if isinstance(owner, Incarnation):
+            owner.exit_handlers.log_handlers.append(weakref.ref(self))
 
     patches.set(logging.Handler, "__init__", init)
     patches.set(

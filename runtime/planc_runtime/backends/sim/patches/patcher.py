@@ -58,6 +58,12 @@ class Patches:
             self._replaced[id(original)] = (original, value)
             self.set(module, name, value)
 
+    def defaults(self, function: Any) -> None:
+        """Replace the patched functions among the default arguments of a function."""
+        before = function.__defaults__
+        self._undo.callback(setattr, function, "__defaults__", before)
+        function.__defaults__ = tuple(self._replaced.get(id(e), (e, e))[1] for e in before)
+
     def method_of_type(self, type_: type, name: str, value: Any) -> None:
         """Replace a method of a C type, which does not allow `setattr`."""
         namespace = gc.get_referents(type_.__dict__)[0]

@@ -1,6 +1,4 @@
-"""Patches that give simulated processes their own pids, host names and signals, and reject child
-processes.
-"""
+"""Patches that give simulated processes their own pids, host names and signals."""
 
 from __future__ import annotations
 
@@ -8,18 +6,15 @@ import asyncio
 import os
 import platform
 import signal
-import subprocess
 import sys
+from contextvars import copy_context
 from typing import Any
 
-from planc_host.platform_support import ON_LOCAL
 from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.unsupported import unsupported_function
 
-_CHILDREN = f"run the plan with {ON_LOCAL}, where nodes are real processes"
 _HOST = os.uname()
 _ARCHITECTURE = (f"{sys.maxsize.bit_length() + 1}bit", "ELF")
 """The result of `platform.architecture`, which would run the program `file`."""
@@ -33,21 +28,18 @@ def apply(patches: Patches) -> None:
         (platform, "architecture", lambda process, *_, **__: _ARCHITECTURE),
         (os, "kill", _kill),
         (os, "_exit", _exit),
+        (os, "abort", _abort),
         (signal, "signal", _signal),
         (signal, "getsignal", _getsignal),
         (signal, "raise_signal", _raise_signal),
-        (os, "system", unsupported_function("start a subprocess", _CHILDREN)),
-        (os, "fork", unsupported_function("fork", _CHILDREN)),
         (os, "getloadavg", lambda process: (0.0, 0.0, 0.0)),
         (os, "times", _times),
         (os, "_clearenv", lambda process: None),  # `os.environ.clear()`
         (os, "putenv", _ignore_putenv),
         (os, "unsetenv", _ignore_putenv),
-        (os, "posix_spawn", unsupported_function("start a subprocess", _CHILDREN)),
     ):
         if real := getattr(module, name, None):
             patches.function(module, name, per_process(real, simulated, nodes_only=True))
-    _guard_method(patches, subprocess.Popen, "__init__", "start a subprocess", _CHILDREN)
     patches.function(asyncio, "as_completed", _as_completed(asyncio.as_completed))
     _run_worker_threads_by_the_loop(patches)
 
@@ -86,6 +78,11 @@ def _exit(process: Process, status: int) -> None:
     raise ProcessGone
 
 
+def _abort(process: Process) -> None:
+    process.exit(-signal.SIGABRT)
+    raise ProcessGone
+
+
 def _raise_signal(process: Process, number: int) -> None:
     process.deliver(int(number))
     if process.dead:
@@ -96,8 +93,7 @@ def _signal(process: Process, signalnum: int, handler: Any) -> Any:
     before = _getsignal(process, signalnum)
     process.handlers[int(signalnum)] = handler
     if callable(handler):
-        context = process.context
-        process.signals[int(signalnum)] = lambda: context.copy().run(handler, int(signalnum), None)
+        process.signals[int(signalnum)] = lambda: process.run(handler, int(signalnum), None)
     elif handler == signal.SIG_IGN:
         process.signals[int(signalnum)] = lambda: None
     else:
@@ -107,18 +103,6 @@ def _signal(process: Process, signalnum: int, handler: Any) -> Any:
 
 def _getsignal(process: Process, signalnum: int) -> Any:
     return process.handlers.get(int(signalnum), signal.SIG_DFL)
-
-
-def _guard_method(patches: Patches, type_: Any, name: str, action: str, help: str) -> None:
-    real, refuse = getattr(type_, name), unsupported_function(action, help)
-
-    def method(self: Any, *args: Any, **keywords: Any) -> Any:
-        process = PROCESS.get()
-        if process is not None and process.is_node:
-            refuse(process)
-        return real(self, *args, **keywords)
-
-    patches.set(type_, name, method)
 
 
 def _as_completed(real: Any) -> Any:
@@ -140,7 +124,8 @@ def _run_worker_threads_by_the_loop(patches: Patches) -> None:
         async def run_sync(cls: Any, func: Any, args: Any, *rest: Any, **keywords: Any) -> Any:
             if PROCESS.get() is None:
                 return await real(cls, func, args, *rest, **keywords)
-            return await asyncio.get_running_loop().run_in_executor(None, func, *args)
+            run = copy_context().run
+            return await asyncio.get_running_loop().run_in_executor(None, run, func, *args)
 
         patches.set(backend, "run_sync_in_worker_thread", classmethod(run_sync))
 

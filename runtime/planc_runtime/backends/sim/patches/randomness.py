@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import os
 import random
+import ssl
+import tempfile
 import uuid
+from types import FunctionType
 from typing import Any
 
 from planc_runtime.backends.sim.current_process import PROCESS
@@ -17,6 +20,7 @@ _MODULE_FUNCTIONS = [
     if isinstance(getattr(value, "__self__", None), random.Random)
 ]
 """The module functions that are bound methods of the global generator."""
+_FRESH_UUID_STATE = {"_last_timestamp_v6": None, "_last_timestamp_v7": None, "_last_counter_v7": 0}
 
 
 def apply(patches: Patches) -> None:
@@ -28,7 +32,24 @@ def apply(patches: Patches) -> None:
         patches.function(os, "getrandom", per_process(os.getrandom, _entropy))
     patches.function(uuid, "getnode", per_process(uuid.getnode, _hardware_address))
     patches.function(uuid, "uuid1", per_process(uuid.uuid1, _uuid1))
-    patches.set(uuid, "_last_timestamp", None)
+    for name in ("uuid6", "uuid7"):
+        patches.function(uuid, name, _with_own_globals(getattr(uuid, name), _FRESH_UUID_STATE))
+    patches.function(ssl, "RAND_bytes", per_process(ssl.RAND_bytes, _entropy))
+    # It is seeded again whenever the process id changes, but every simulation has the same ids.
+    patches.set(tempfile, "_name_sequence", None)
+
+
+def _with_own_globals(real: Any, fresh: dict[str, Any]) -> Any:
+    """Wrap a function so that each process has its own copy of the globals that it assigns."""
+
+    def simulated(process: Process, *args: Any, **keywords: Any) -> Any:
+        if real not in process.own_functions:
+            namespace = real.__globals__ | fresh
+            own = FunctionType(real.__code__, namespace, argdefs=real.__defaults__)
+            process.own_functions[real] = own
+        return process.own_functions[real](*args, **keywords)
+
+    return per_process(real, simulated)
 
 
 def _with_process_rng(name: str) -> Any:

@@ -5,7 +5,9 @@ time.
 from __future__ import annotations
 
 import queue
+import sys
 import threading
+from contextvars import Context, copy_context
 from typing import Any
 
 from planc_runtime.backends.sim.current_process import PROCESS
@@ -62,6 +64,8 @@ def _wrap_thread_method(real: Any, simulated: Any) -> Any:
 def _start(process: Process, thread: Any) -> None:
     if thread._started.is_set():
         raise RuntimeError("threads can only be started once")
+    if thread._context is None:
+        thread._context = copy_context() if sys.flags.thread_inherit_context else Context()
     thread.planc_sim_thread = process.threads.start(thread)
     thread._started.set()
 
@@ -82,5 +86,7 @@ def _join(process: Process, thread: Any, timeout: float | None = None) -> None:
 
 
 def _is_alive(process: Process, thread: Any) -> bool:
+    if thread is threading.main_thread():
+        return not process.threads.main_has_ended
     sim_thread = _sim_thread_of(thread)
-    return thread is threading.main_thread() or (sim_thread is not None and not sim_thread.done)
+    return sim_thread is not None and not sim_thread.done
