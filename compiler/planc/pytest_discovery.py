@@ -9,7 +9,8 @@ from enum import Enum, auto
 from functools import cache
 from pathlib import Path
 
-from planc.config import CONFIGS, MARKERS, Config, ConfigError, find_root, load_config
+from planc.config import CONFIGS, MARKERS, Config, ConfigError, find_root
+from planc.config.loader import load_config
 from planc.pipeline.compiler import Compilation
 from planc.pipeline.plan_discovery import SUFFIX, plans_below
 from planc_host.output_folders import is_report_directory

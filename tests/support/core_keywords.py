@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from contextlib import suppress
 
 from planc.source.file import SourceFile
+from planc.syntax.complete_tree_builder import TreeBuilder
 from planc.syntax.lalr import LalrParser
 from planc.syntax.lexer import LITERALS
-from planc.syntax.parser import TreeBuilder
 from planc.syntax.string_scanner import scan_string
 from planc.syntax.token_recorder import RecordingLexer, Token
 from support.tokens import read_tokens

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from planc.source.file import SourceFile
+from planc.syntax.complete_tree_builder import TreeBuilder
 from planc.syntax.lalr import LalrParser
 from planc.syntax.nodes import Comment
-from planc.syntax.parser import TreeBuilder
 from planc.syntax.token_recorder import RecordingLexer, Token
 
 

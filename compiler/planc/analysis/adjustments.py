@@ -1,4 +1,4 @@
-"""Workloads and clients that a scenario or a `run` adjusts.
+"""Workloads and clients that a scenario adjusts.
 
 An adjustment is a declaration of its own. It has the lines of the original, apart from those that
 it replaces, and goes through the same resolver.
@@ -6,30 +6,25 @@ it replaces, and goes through the same resolver.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import replace
+from collections.abc import Iterator, Sequence
 from functools import partial
 
 from planc import model as m
 from planc.analysis import constant_folding
+from planc.analysis.adjustment_merging import merged
 from planc.analysis.client_resolver import client
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.scope import Scope
-from planc.analysis.symbol_tables import SHARING_KINDS, FileSymbols, Symbol, shared_label
+from planc.analysis.symbol_tables import FileSymbols, Symbol, shared_label
 from planc.analysis.workload_resolver import workload
 from planc.model.base import Part
 from planc.model.rewriting import rewritten
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc.syntax.traversal import walk, with_fields, written_name
+from planc.syntax.traversal import with_fields
 
-_SAME_SETTING = {"think": "Rate", "command": "client", "auth": "ClientToken"}
-"""Settings that exclude each other, so that one replaces the other."""
 _FOLLOWERS = (m.Workload, m.Client, m.FaultDeclaration, m.StateMachine)
 """The declarations that use a scenario's adjustments. Those of nodes keep the originals."""
-
-
-# --- a scenario's declarations ------------------------------------------------------------------
 
 
 def declare_in_scenario(
@@ -54,7 +49,7 @@ def declare_in_scenario(
         if original is not None and original.model is None:
             return None
         if original is not None and not _has_other_protocol(line, original.node):
-            symbol.node, scope = _merged(resolver, original, line, Scope(visible))
+            symbol.node, scope = merged(resolver, original, line, Scope(visible))
             symbol.file = scope.file
         found = workload(resolver, symbol) if kind == "workload" else _client(resolver, symbol)
         return found and found.changed(adjusts=original.key if original else "", is_own=True)
@@ -150,128 +145,3 @@ class Redirection:
         symbol = Symbol(original.name, original.node, self.file, original.problems, analyse, label)
         self.registry[symbol.key] = symbol
         return symbol.key
-
-
-# --- the settings of a run ----------------------------------------------------------------------
-
-
-def adjusted_by_run(
-    resolver: ExpressionResolver, run: n.Run, load: m.Reference, scope: Scope
-) -> m.Reference:
-    """Return a workload with the settings of a `run`, which can use the variables of its block."""
-    names, lines, cluster = resolver.names, [], None
-    for line in run.settings:
-        if _setting_of(line) == "nodes" and (named := _cluster_in(line, scope)) and not cluster:
-            cluster = named
-        else:
-            lines.append(line)
-    if run.rate and any(isinstance(e, n.Setting) and e.word == "think" for e in lines):
-        lines.append(n.Rate(run.rate.span, run.rate))  # The resolver reports the two together.
-
-    def constant(part: Part) -> Part:
-        """Show `lint` and `diff` the value of a variable, which they cannot look up from here."""
-        if isinstance(part, m.Reference) and not part.key:
-            return value if constant_folding.known(value := names.value_of(part)) else part
-        return part
-
-    def analyse(symbol: Symbol) -> m.Declaration | None:
-        found = workload(resolver, symbol, inner)
-        changed = found and found.changed(adjusts=load.key, is_own=True, is_inline=True)
-        return changed and rewritten(changed, constant)
-
-    original = names.registry[load.key]
-    given = n.Workload(load.span.to(run.settings[-1].span), original.node.name, cluster, (*lines,))
-    node, inner = _merged(resolver, original, given, scope)
-    label = f"{load.span.start}/{original.name}"
-    symbol = Symbol(
-        original.name, node, inner.file, resolver.problems, analyse, label, owner=scope.file
-    )
-    names.registry[symbol.key] = symbol
-    return load.changed(key=symbol.key) if symbol.model else load
-
-
-def _cluster_in(line: n.Node, scope: Scope) -> n.Name | n.Attribute | None:
-    value = line.arguments[0] if isinstance(line, n.Setting) else None
-    if isinstance(value, n.Name | n.Attribute) and not scope.find(name := written_name(value)):
-        return value if scope.file.exactly(name, "cluster") else None
-    return None
-
-
-# --- merging ------------------------------------------------------------------------------------
-
-
-def _merged(
-    resolver: ExpressionResolver, original: Symbol, given: n.Workload | n.Client, scope: Scope
-) -> tuple[n.Workload | n.Client, Scope]:
-    """Return the whole declaration, and a scope in which each line means what it does at home."""
-    base = original.node
-    assert isinstance(base, n.Workload | n.Client)
-    replaced = set(map(_setting_of, given.body))
-    if "client" in replaced:
-        replaced |= {"Mix", "Subscribers", "TransactionSteps"}  # They name the old operations.
-    head: dict[str, n.Node] = {}
-    if isinstance(given, n.Workload) and isinstance(base, n.Workload) and given.cluster:
-        head["cluster"] = given.cluster
-        replaced |= {"nodes"} if given.cluster != base.cluster else set()
-    elif isinstance(given, n.Client):
-        head = {k: v for k, v in (("port", given.port), ("reference", given.reference)) if v}
-    kept = tuple(each for each in base.body if _setting_of(each) not in replaced)
-    node = with_fields(base, span=given.span, body=(*kept, *given.body), **head)
-    return node, _scope_of(resolver, original, kept, (*head.values(), *given.body), scope)
-
-
-def _setting_of(line: n.Node) -> object:
-    """Return what two lines have in common if one replaces the other."""
-    match line:
-        case n.Operation(name=name):
-            return "operation", name.id
-        case n.Setting(word="env", arguments=(n.Name(id=variable), *_)):
-            return "env", variable
-        case n.Setting(word="header", arguments=(n.Text(parts=parts), *_)):
-            return "header", tuple(e.lower() if isinstance(e, str) else e for e in parts)
-        case n.Setting(word=word) | n.Ids(word=word):
-            return _SAME_SETTING.get(word, word)
-    return type(line).__name__
-
-
-def _scope_of(
-    resolver: ExpressionResolver,
-    original: Symbol,
-    kept: Iterable[n.Node],
-    given: Iterable[n.Node],
-    scope: Scope,
-) -> Scope:
-    home = original.file
-    file = replace(home, symbols=dict(home.symbols), aliases=dict(home.aliases))
-    file.incomplete |= scope.file.incomplete
-    old = {each.id for each in walk(tuple(kept)) if isinstance(each, n.Name)}
-    inner = Scope(file, incomplete=scope.is_incomplete())
-    for name in (each for each in walk(tuple(given)) if isinstance(each, n.Name)):
-        word = name.id.partition(".")[0]
-        local, theirs = scope.find(word), home.find(word)
-        ours = None if local else scope.file.find(word)
-        if (
-            word in old
-            and theirs
-            and theirs.kind == "let"
-            and (local or ours) not in (None, theirs)
-        ):
-            message = f"`{original.name}` already uses another `{word}`"
-            resolver.problems.report(
-                "name-clash", name.span, message, first=theirs.span, help="rename one of the two"
-            )
-        if local:
-            inner.names[word] = local
-            if local.part_of and (whole := scope.find(local.part_of.id)):
-                inner.names[local.part_of.id] = whole
-        elif word in scope.file.aliases:
-            file.aliases[word] = scope.file.aliases[word]
-        elif ours and ours.kind in SHARING_KINDS:
-            # A workload cannot name a workload, so these leave out the adjustment itself.
-            for symbol in filter(
-                None, (scope.file.exactly(word, k) for k in ("cluster", "client"))
-            ):
-                file.symbols[file.label_for(word, symbol.kind)] = symbol
-        elif ours:
-            file.symbols[word] = ours
-    return inner

@@ -11,7 +11,7 @@ from planc.analysis.named_arguments import by_position, value_of
 from planc.analysis.scenario_dependencies import has_sides
 from planc.analysis.scope import Scope
 from planc.analysis.statement_placement_rules import StatementContext
-from planc.analysis.trigger_resolver import trigger
+from planc.analysis.trigger_checks import trigger_problem
 from planc.analysis.type_compatibility import fits
 from planc.analysis.upgrade_resolver import upgrade
 from planc.diagnostics import Diagnostic, did_you_mean, nearest
@@ -72,8 +72,29 @@ class FaultResolver:
             every=self.every(node, scope),
             capability=None if definition.capability == "hooks" else definition.capability,
             port=self.port(node, definition),
-            trigger=trigger(self, node, links.a if links else targets[0], scope),
+            trigger=self.trigger(node, links.a if links else targets[0], scope),
         )
+
+    def trigger(self, fault: n.Fault, first: m.Expression, scope: Scope) -> m.Trigger | None:
+        """Resolve the trigger of a fault, whose first target is `first`."""
+        node, resolver = fault.trigger, self.resolver
+        if node is None:
+            return None
+        occurrence = None
+        if node.occurrence is not None:
+            occurrence = resolver.amount(node.occurrence, scope, "number", "`occurrence`", least=1)
+        resolved = m.Trigger(
+            span=node.span,
+            moment=node.moment,
+            verb=node.verb,
+            label=resolver.text(node.label, scope, "the label of a step"),
+            subject=self.nodes(node.subject, scope) if node.subject else None,
+            peer=self.end(node.peer, scope) if node.peer else None,
+            occurrence=occurrence,
+        )
+        if found := trigger_problem(fault.kind, resolved, first):
+            self.problems.report("impossible-trigger", node.span, found[0], help=found[1])
+        return resolved
 
     def port(self, node: n.Fault, definition: FaultDefinition) -> str | None:
         """Resolve `on port`. The scenario's checks verify that one of its nodes has the port."""

@@ -11,7 +11,8 @@ from planc import model as m
 from planc.analysis.node_file_resolver import directory
 from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
-from planc.config import ConfigError, load_config
+from planc.config import ConfigError
+from planc.config.loader import load_config
 from planc.syntax import nodes as n
 
 _BUILD_OPTIONS = ("dockerfile", "target", "arg")

@@ -14,12 +14,27 @@ from planc.analysis.name_resolution import NameResolver
 from planc.analysis.type_compatibility import fits
 from planc.source.span import Span
 from planc.vocabulary import FUNCTIONS
+from planc_vocabulary.port_selection import ADDRESS_FIELDS
 
 NODE_TYPES = ("nodes", "cluster")
 PER_NODE_HELP = "use `all`, `any`, `min`, `max` or `contains`, or check each node in a `for` loop"
 _OF_ONE_NODE = ("leader", "first", "last", "node")
 _AMOUNTS = ("number", "size", "percent")
 _AGGREGATES = ("sum", "min", "max", "same", "sorted", "distinct", "count", "len", "first", "last")
+
+
+NODE_WORDS = (
+    "name",
+    *ADDRESS_FIELDS,
+    "ip",
+    "ip6",
+    "data",
+    "index",
+    "zone",
+    "cluster",
+    "log",
+    "spare",
+)
 
 
 def list_type(items: Iterable[m.Expression]) -> str:

@@ -16,6 +16,7 @@ from planc.analysis.hook_resolver import hooks
 from planc.analysis.image_resolver import has_configured_image, image
 from planc.analysis.lifecycle_resolver import job, restart_policy
 from planc.analysis.node_file_resolver import node_files
+from planc.analysis.node_types import NODE_WORDS
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.protocols import grpc
 from planc.analysis.scope import Local, Scope
@@ -25,21 +26,8 @@ from planc.analysis.tls_settings_resolver import has_tls, tls_words
 from planc.analysis.tolerance_resolver import tolerance
 from planc.syntax import nodes as n
 from planc.vocabulary.keywords import SIGNALS
-from planc_vocabulary.port_selection import ADDRESS_FIELDS
 from planc_vocabulary.protocols import PROTOCOLS
 
-NODE_WORDS = (
-    "name",
-    *ADDRESS_FIELDS,
-    "ip",
-    "ip6",
-    "data",
-    "index",
-    "zone",
-    "cluster",
-    "log",
-    "spare",
-)
 Pairs = tuple[tuple[str, m.Expression], ...]
 
 

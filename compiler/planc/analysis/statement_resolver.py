@@ -257,7 +257,7 @@ class StatementResolver:
         ]
         found = tuple(workload for workload in workloads if workload)
         if node.settings:
-            from planc.analysis.adjustments import adjusted_by_run
+            from planc.analysis.run_settings import adjusted_by_run
 
             found = tuple(adjusted_by_run(self.resolver, node, each, scope) for each in found)
         length = (

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.analysis import command_resolver
+from planc.analysis.node_types import NODE_WORDS
 from planc.analysis.scope import Local, Scope
-from planc.analysis.service_resolver import NODE_WORDS
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.symbol_tables import Symbol
 from planc.syntax import nodes as n

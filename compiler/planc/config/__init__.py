@@ -1,16 +1,13 @@
-"""Project root discovery and planc.yaml loading.
+"""Project root discovery and the settings of planc.yaml.
 
 A project needs no configuration. Its root is the nearest parent directory with a planc.yaml,
 pyproject.toml or .git. planc.yaml can override directories and backends, and define profiles and
-gates. The YAML and validation libraries are imported only for a file that goes beyond plain
-settings, and only once per content, because the validated result is cached in `.planc`.
+gates.
 """
 
 from __future__ import annotations
 
 import os
-
-from planc_host.text_files import SAVE_AS_UTF8, NotText, decode_text
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -25,8 +22,6 @@ CONFIGS = (CONFIG, "planc.yml")
 FOLDERS = ("plans", "generated", "reports")
 PLAIN = (*FOLDERS, "backend")
 """Settings whose value is a single word."""
-MAX_CONFIG_BYTES = 1024 * 1024
-"""The size limit of planc.yaml."""
 MARKERS = (*CONFIGS, "pyproject.toml", ".git")
 """Files and directories that mark a project root."""
 
@@ -116,56 +111,3 @@ def config_path(root: str | os.PathLike[str]) -> str:
     if len(existing) > 1:
         raise ConfigError(f"both {' and '.join(CONFIGS)} exist: keep only one")
     return existing[0] if existing else paths[0]
-
-
-def load_config(root: str | os.PathLike[str]) -> Config:
-    """Load planc.yaml from `root`. Raise a ConfigError that lists all of its errors."""
-    path = config_path(root)
-    try:
-        size = os.path.getsize(path)
-        # Reading a pipe or a device could block forever.
-        if size > MAX_CONFIG_BYTES or not os.path.isfile(path):
-            raise ConfigError(f"{CONFIG} is not a regular file or is too large")
-        with open(path, "rb") as file:
-            data = file.read()
-        if data.isascii() and (plain := read_plain(data.decode())) is not None:
-            return _from_settings(plain)
-        text = decode_text(data)
-    except FileNotFoundError:
-        return Config()
-    except NotText as error:
-        raise ConfigError(f"{CONFIG}:{error.line}: the file {error}; {SAVE_AS_UTF8}") from None
-    except OSError as error:
-        raise ConfigError(f"{CONFIG} cannot be read: {error}") from error
-    from planc.config.cache import validated_settings
-
-    return _from_settings(validated_settings(root, text))
-
-
-def _from_settings(settings: Mapping[str, Any]) -> Config:
-    return Config(**settings)
-
-
-def read_plain(text: str) -> dict[str, str] | None:
-    """Parse a file that has only `name: word` lines and comments. Return None for any other file.
-
-    This avoids the YAML library, whose import takes longer than checking a plan.
-    """
-    found: dict[str, str] = {}
-    for line in text.splitlines():
-        name, colon, value = line.partition(": ")
-        value = value.strip()
-        if not line.strip() or line.startswith("#"):
-            continue
-        if not colon or name not in PLAIN or name in found or not _is_plain_scalar(value):
-            return None
-        found[name] = value
-    return found
-
-
-def _is_plain_scalar(text: str) -> bool:
-    """Return whether YAML would parse this text as the identical string."""
-    letters = text.replace("/", "").replace("_", "").replace("-", "")
-    special = text.lower() in ("yes", "no", "on", "off", "true", "false", "null", "y", "n")
-    has_plain_ends = text[:1].isalpha() and text[-1:].isalpha() and "//" not in text
-    return letters.isascii() and letters.isalpha() and has_plain_ends and not special

@@ -5,7 +5,8 @@ from __future__ import annotations
 import os
 
 from planc.cache import Cache, Inputs
-from planc.config import find_root, load_config
+from planc.config import find_root
+from planc.config.loader import load_config
 from planc.pipeline.plan_discovery import find_plans
 from planc.pipeline.result import PlanResult, Result
 

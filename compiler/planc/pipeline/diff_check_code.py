@@ -7,7 +7,7 @@ import re
 from collections.abc import Collection, Iterable
 from dataclasses import replace
 
-from planc.config import load_config
+from planc.config.loader import load_config
 from planc.pipeline.missing_planc_guard import guard_text, is_guard
 from planc.tools.diff import Snapshot
 from planc.tools.diff.check_code.pytest_settings import settings_for

@@ -16,8 +16,9 @@ from pathlib import PurePosixPath
 from planc import model as m
 from planc.analysis.scenario_resolver import resolve_suppressions
 from planc.cache import Inputs
-from planc.config import CONFIG, FOLDERS, load_config
+from planc.config import CONFIG, FOLDERS
 from planc.config.coverage_catalogue_reader import read_catalogue
+from planc.config.loader import load_config
 from planc.diagnostics import Severity
 from planc.pipeline.build import Build
 from planc.pipeline.diff_check_code import MAY_HAVE_CHECK_CODE, CheckFiles

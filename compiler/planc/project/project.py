@@ -152,7 +152,8 @@ class Project:
     @classmethod
     def find(cls, start: Path | None = None) -> Project:
         """Find the project at or above a folder. Raises UsageError if planc.yaml is invalid."""
-        from planc.config import ConfigError, find_root, load_config
+        from planc.config import ConfigError, find_root
+        from planc.config.loader import load_config
 
         root = find_root(start or ".")
         try:

@@ -22,6 +22,8 @@ from planc.source.span import Span
 from planc.syntax.lexer import END, Lexer
 from planc.syntax.parser_cache import Row, load_parser, parse_table
 
+MAX_ERRORS = 100
+"""The number of syntax errors after which the parser stops reading a file."""
 Method = Callable[[Span, list[Any]], Any]
 ErrorHandler = Callable[["LalrParser", str], str]
 _Callback = Callable[[list["Symbol"]], "Symbol"]

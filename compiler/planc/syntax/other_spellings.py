@@ -11,10 +11,10 @@ import re
 from contextlib import suppress
 
 from planc.source.file import SourceFile
+from planc.syntax.complete_tree_builder import TreeBuilder
 from planc.syntax.error_recovery import Recovery
-from planc.syntax.lalr import LalrParser
+from planc.syntax.lalr import MAX_ERRORS, LalrParser
 from planc.syntax.lexer import Lexer, TooDeep
-from planc.syntax.parser import MAX_ERRORS, TreeBuilder
 from planc.syntax.standard_text import Character, StandardText, characters_of, text_of
 from planc.syntax.string_scanner import scan_string
 from planc_grammar.foreign_syntax import Spelling, load_spellings

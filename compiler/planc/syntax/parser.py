@@ -6,19 +6,16 @@ from typing import TYPE_CHECKING, cast
 
 from planc.diagnostics.diagnostic import Diagnostic
 from planc.source.file import SourceFile
-from planc.syntax.lalr import LalrParser
+from planc.syntax.complete_tree_builder import TreeBuilder
+from planc.syntax.lalr import MAX_ERRORS, LalrParser
 from planc.syntax.lexer import Lexer, MissingOpenBrace, TooDeep
-from planc.syntax.nodes import Declaration, Expr, File, Header, Node
+from planc.syntax.nodes import Declaration, File, Header, Node
 from planc.syntax.top_level_checks import check_order
-from planc.syntax.tree_builder.declarations import Declarations
+lazy from planc.syntax.error_messages import explain
 
 if TYPE_CHECKING:
     from planc.syntax.error_recovery import Recovery
-    from planc.syntax.foreign_syntax_rewrites import Line
     from planc.syntax.standard_text import StandardText
-
-MAX_ERRORS = 100
-"""The number of syntax errors after which the parser stops reading a file."""
 
 
 class OtherSpellings(Exception):
@@ -128,7 +125,7 @@ class _Parse:
         parser.reduce_defaults()
         from planc.syntax.recovery_with_fix import parse_fixed_line
 
-        diagnostic, line = _explain(self.source, parser, kind)
+        diagnostic, line = explain(self.source, parser, kind)
         following = None
         if line.start not in self.fixed_lines:
             following = parse_fixed_line(
@@ -168,40 +165,7 @@ class _Parse:
         )
 
 
-def _explain(source: SourceFile, parser: LalrParser, kind: str) -> tuple[Diagnostic, Line]:
-    """Describe a syntax error. The error tables are loaded only when the first error occurs."""
-    from planc.syntax.error_messages import explain
-
-    return explain(source, parser, kind)
-
-
 class _TooManyErrors(Exception):
     def __init__(self, position: int) -> None:
         super().__init__(position)
         self.position = position
-
-
-class TreeBuilder(Declarations):
-    """The complete tree builder. It runs a separate parser for each string interpolation."""
-
-    def __init__(self, source: SourceFile, found: list[Diagnostic]) -> None:
-        super().__init__(source, found)
-        self.long_texts = False
-
-    def parse_interpolation(self, start: int, end: int) -> Expr | None:
-        lexer = Lexer(self.source, start, end, inside_text=True)
-        self.long_texts |= end - start > 150
-        parser = LalrParser(lexer, self, "interpolation")
-        try:
-            return cast(Expr, parser.run(self._on_interpolation_error))
-        except _InterpolationError as error:
-            self.found.append(error.diagnostic)
-            return None
-
-    def _on_interpolation_error(self, parser: LalrParser, kind: str) -> str:
-        raise _InterpolationError(_explain(self.source, parser, kind)[0])
-
-
-class _InterpolationError(Exception):
-    def __init__(self, diagnostic: Diagnostic) -> None:
-        self.diagnostic = diagnostic

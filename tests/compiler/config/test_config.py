@@ -11,8 +11,9 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc.config import Config, ConfigError, find_root, load_config, read_plain
+from planc.config import Config, ConfigError, find_root
 from planc.config.flatten import flatten_config
+from planc.config.loader import load_config, read_plain
 from planc.config.validation import read
 from planc_formats.optional.compose.host_access import allowed_access
 from planc_runtime.project_settings import read_settings
@@ -166,7 +167,7 @@ def test_profiles_and_gates(tmp_path: Path) -> None:
 def test_a_valid_file_is_not_validated_twice(tmp_path: Path) -> None:
     load(tmp_path, PROFILES)
     script = (
-        "import sys; from planc.config import load_config; load_config('.');"
+        "import sys; from planc.config.loader import load_config; load_config('.');"
         "print([name for name in ('yaml', 'pydantic') if name in sys.modules])"
     )
     command = [sys.executable, "-c", script]
@@ -217,7 +218,7 @@ def test_the_fast_path_agrees_with_yaml(lines: list[str]) -> None:
 @pytest.mark.process
 def test_a_plain_file_is_read_without_importing_yaml(tmp_path: Path) -> None:
     (tmp_path / "planc.yaml").write_text("# folders\nplans: plans\nbackend: sim\n")
-    script = "import sys; from planc.config import load_config; load_config('.');"
+    script = "import sys; from planc.config.loader import load_config; load_config('.');"
     done = subprocess.run(
         [sys.executable, "-c", script + "print('yaml' in sys.modules)"],
         cwd=tmp_path,

@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 from tests.compiler.pipeline.conftest import Files
 
-from planc.config import ConfigError, find_root, load_config
+from planc.config import ConfigError, find_root
+from planc.config.loader import load_config
 from planc.pipeline import compile
 
 

@@ -9,8 +9,8 @@ from collections.abc import Iterable, Sequence
 
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.operation_meaning import meaning_of
 from planc.diagnostics import Severity
-from planc_vocabulary.operation_semantics import Meaning, infer_from_names, parse_meaning
 from planc_vocabulary.operation_verbs import PERSISTENT_VERBS, VERBS
 from planc_vocabulary.parameter_roles import CERTAIN_KEYS
 
@@ -44,12 +44,6 @@ _NEEDS: dict[str, tuple[tuple[str, ...], ...]] = {
     "replicas-equal": (("read",),),
 }  # fmt: skip
 """For each property, sets of verbs. Some client must have a verb of each; the first is typical."""
-
-
-def meaning_of(operation: m.Operation) -> Meaning:
-    if operation.means:
-        return parse_meaning(operation.means)
-    return infer_from_names(operation.name, operation.parameters)
 
 
 def check_needs(problems: DiagnosticSink, plan: m.Plan, scenario: m.Scenario) -> None:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path, PurePath
 
-from planc.config import load_config
+from planc.config.loader import load_config
 from planc.execution.runner.purposes import TEST, KnownBugs, Purpose, Settings
 from planc_host.startup_tuning import session_variables
 from planc_host.system_calls.paths import relative_path

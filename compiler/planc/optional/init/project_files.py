@@ -9,7 +9,8 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 
-from planc.config import CONFIG, CONFIGS, FOLDERS, Config, ConfigError, load_config
+from planc.config import CONFIG, CONFIGS, FOLDERS, Config, ConfigError
+from planc.config.loader import load_config
 from planc.diagnostics import Diagnostics, Severity
 from planc.errors import UsageError
 from planc.optional.init.learning.file_facts import declared_links, file_facts

@@ -13,10 +13,10 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 
 from planc.source import SourceFile
+from planc.syntax.complete_tree_builder import TreeBuilder
 from planc.syntax.error_recovery import Recovery
 from planc.syntax.lalr import LalrParser
 from planc.syntax.lexer import END, OPEN_TEXT, UNCLOSED, TooDeep
-from planc.syntax.parser import TreeBuilder
 from planc.syntax.parser_cache import Row
 from planc.syntax.string_scanner import scan_string
 from planc.syntax.token_recorder import RecordingLexer, Token

@@ -14,7 +14,7 @@ from difflib import SequenceMatcher
 from planc.diagnostics import Diagnostic
 from planc.optional.lsp.document import Document
 from planc.optional.lsp.semantic_token_deltas import common_prefix_length
-from planc.syntax.parser import TreeBuilder
+from planc.syntax.complete_tree_builder import TreeBuilder
 from planc.syntax.top_level_checks import check_order
 from planc.tools.format import join_chunks
 

@@ -15,7 +15,8 @@ from pathlib import Path
 from planc import model as m
 from planc.analysis import Analyzer
 from planc.analysis.library_model_builder import model_of
-from planc.config import ConfigError, load_config
+from planc.config import ConfigError
+from planc.config.loader import load_config
 from planc.diagnostics import Diagnostic, Severity
 from planc.lint import File, Selection, Subject, all_rules
 from planc.lint import lint as run_rules

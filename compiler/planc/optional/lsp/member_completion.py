@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from planc.analysis.call_resolver import EXEC_RESULT, HTTP_RESULT
 from planc.analysis.member_access_resolver import MOCK_FIELDS, NODE_FIELDS
-from planc.analysis.service_resolver import NODE_WORDS
+from planc.analysis.node_types import NODE_WORDS
 from planc.optional.lsp.completion_candidates import NameInfo, node_names, operations_of
 from planc.optional.lsp.completion_rules import BEFORE_NAMED_CALL
 from planc.optional.lsp.cursor_context import Cursor

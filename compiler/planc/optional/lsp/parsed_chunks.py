@@ -14,13 +14,13 @@ from planc.diagnostics import Diagnostic
 from planc.optional.lsp.binding import names_of
 from planc.optional.lsp.name_index import NameIndex
 from planc.source import SourceFile
+from planc.syntax.complete_tree_builder import TreeBuilder
 from planc.syntax.depth_limit import check_depth
 from planc.syntax.error_recovery import Recovery
-from planc.syntax.lalr import LalrParser
+from planc.syntax.lalr import MAX_ERRORS, LalrParser
 from planc.syntax.lexer import TooDeep
 from planc.syntax.nodes import Broken, Comment, Header, Node
 from planc.syntax.other_spellings import standard_text
-from planc.syntax.parser import MAX_ERRORS, TreeBuilder
 from planc.syntax.standard_text import StandardText
 from planc.syntax.string_scanner import DECLARATION_START, scan_string
 from planc.syntax.token_recorder import RecordingLexer, Token

@@ -13,8 +13,9 @@ from planc.analysis import Analyzer
 from planc.analysis import Project as Analysed
 from planc.analysis.file_path_resolver import ResolvedPath, resolve_library
 from planc.analysis.implied_declarations import placed_services
-from planc.config import CONFIGS, Config, ConfigError, load_config
+from planc.config import CONFIGS, Config, ConfigError
 from planc.config.coverage_catalogue_reader import read_catalogue
+from planc.config.loader import load_config
 from planc.diagnostics import Diagnostic
 from planc.optional.lsp.document import DeclarationSite, Document, PositionedChunk
 from planc.optional.lsp.name_index import (

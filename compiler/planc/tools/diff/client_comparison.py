@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from typing import get_args
 
 from planc import model as m
-from planc.analysis.preflight.checker_needs import meaning_of
+from planc.analysis.operation_meaning import meaning_of
 from planc.source.span import Span
 from planc.tools.diff import condition_comparison, stricter_edit_caveats
 from planc.tools.diff.canonical_form import Form

@@ -15,7 +15,8 @@ from dataclasses import dataclass
 from hashlib import sha1, sha256
 from pathlib import Path, PurePosixPath
 
-from planc.config import CONFIGS, ConfigError, load_config
+from planc.config import CONFIGS, ConfigError
+from planc.config.loader import load_config
 from planc.tools.diff.file_trees import FolderTree, Tree, link_target
 from planc.tools.diff.referenced_code_discovery import SUFFIX as PYTHON
 from planc.tools.diff.referenced_code_discovery import (

@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from planc import model as m
-from planc.analysis.preflight.checker_needs import meaning_of
+from planc.analysis.operation_meaning import meaning_of
 from planc.tools.diff.canonical_form import Canonicalizer, Form
 from planc.tools.diff.entity_matching import Matches
 from planc.tools.diff.revision_snapshot import Revision, Snapshot

@@ -9,7 +9,8 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
-from planc.config import CONFIGS, ConfigError, load_config
+from planc.config import CONFIGS, ConfigError
+from planc.config.loader import load_config
 from planc_formats.build_context import IGNORE_FILE, IgnoreRules, PatternError, walk
 from planc_host.git_process import unignored_files
 

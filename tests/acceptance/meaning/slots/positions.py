@@ -9,9 +9,9 @@ from functools import cache
 
 from planc.source.load import from_text
 from planc.syntax import nodes as n
+from planc.syntax.complete_tree_builder import TreeBuilder
 from planc.syntax.lalr import LalrParser
 from planc.syntax.lexer import Lexer
-from planc.syntax.parser import TreeBuilder
 from planc.syntax.parser_cache import load_parser
 
 LITERALS = {"text", "number", "record", "list", "NUMBER", "QUANTITY"}

@@ -1,47 +1,16 @@
-"""Semantic analysis of the I/O step that triggers a fault: `before it sends "XADD" to redis`."""
+"""Checks of the I/O step that triggers a fault: `before it sends "XADD" to redis`."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from planc import model as m
 from planc.analysis import constant_folding
-from planc.analysis.scope import Scope
 from planc.model.fault_targets import is_clients
-from planc.syntax import nodes as n
 from planc.vocabulary import FAULTS
 from planc_vocabulary.faults import HEALING_FAULTS
 from planc_vocabulary.io_steps import Verb
 
-if TYPE_CHECKING:
-    from planc.analysis.fault_resolver import FaultResolver
 
-
-def trigger(
-    faults: FaultResolver, fault: n.Fault, first: m.Expression, scope: Scope
-) -> m.Trigger | None:
-    """Resolve the trigger of a fault, whose first target is `first`."""
-    node, resolver = fault.trigger, faults.resolver
-    if node is None:
-        return None
-    occurrence = None
-    if node.occurrence is not None:
-        occurrence = resolver.amount(node.occurrence, scope, "number", "`occurrence`", least=1)
-    resolved = m.Trigger(
-        span=node.span,
-        moment=node.moment,
-        verb=node.verb,
-        label=resolver.text(node.label, scope, "the label of a step"),
-        subject=faults.nodes(node.subject, scope) if node.subject else None,
-        peer=faults.end(node.peer, scope) if node.peer else None,
-        occurrence=occurrence,
-    )
-    if found := _problem(fault.kind, resolved, first):
-        faults.problems.report("impossible-trigger", node.span, found[0], help=found[1])
-    return resolved
-
-
-def _problem(kind: str, step: m.Trigger, first: m.Expression) -> tuple[str, str] | None:
+def trigger_problem(kind: str, step: m.Trigger, first: m.Expression) -> tuple[str, str] | None:
     """Return a message and a fix for a trigger that could never work as written."""
     definition = FAULTS[kind]
     if kind in HEALING_FAULTS or definition.category == "pod":
