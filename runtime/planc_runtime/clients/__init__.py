@@ -9,11 +9,11 @@ network error.
 """
 
 from planc_runtime.clients.connect import connect
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.clients.spec import (
     ClientSpec,
     Command,
     Endpoint,
-    HttpRequest,
     Line,
     OperationSpec,
     RedisCommand,

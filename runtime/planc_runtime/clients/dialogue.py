@@ -9,34 +9,10 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Callable
-from dataclasses import dataclass
-from typing import Any
 
 from planc_runtime.clients.errors import NoResponse
-from planc_runtime.clients.spec import Scope
+from planc_runtime.clients.spec import Condition, DialogueSpec, Scope, Send, Wait
 from planc_runtime.interfaces.reply_class import ReplyClass
-
-Condition = Callable[[Scope], Any]
-
-
-@dataclass(frozen=True, slots=True)
-class Send:
-    message: Callable[[Scope], str]
-    when: Condition | None = None
-    every: float | None = None
-
-
-@dataclass(frozen=True, slots=True)
-class Wait:
-    until: Condition
-    text: str
-
-
-@dataclass(frozen=True, slots=True, eq=False)
-class DialogueSpec:
-    steps: tuple[Send | Wait, ...]
-    parameters: tuple[str, ...]
-    """The parameters that the steps read. Requests share a connection only if these are equal."""
 
 
 class Unanswered(NoResponse):

@@ -1,25 +1,19 @@
-"""The text of a request and of its response in every protocol. Headers are never shown."""
+"""The text of a response in every protocol, beside that of its request. Headers are never shown."""
 
 from __future__ import annotations
 
 import html
 import re
-from collections.abc import Iterable, Mapping
-from contextlib import suppress
+from collections.abc import Mapping
 from typing import Any
 
-from planc_runtime.clients import spec
-from planc_runtime.errors import PlancError
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.text_conversion import bytes_text
-from planc_runtime.plan.excerpts import EXAMINED, WIDTH, excerpt, long_excerpt, redacted
+from planc_runtime.plan.excerpts import EXAMINED, WIDTH, excerpt, long_excerpt
 from planc_runtime.plan.undecodable_body import Undecodable
 
-SHORTEST_CREDENTIAL = 8
-_UNBUILDABLE = (PlancError, LookupError, TypeError, ValueError, ArithmeticError)
-"""The arguments may be the reason why a request failed."""
 _CONTENT = ("text", "details", "reply", "rows", "message")
 """The fields that hold the content of a response. The first one that is set is quoted."""
 _PAGE = re.compile(r"\s*<(!doctype html|html)", re.I)
@@ -33,7 +27,7 @@ def exchange_of(reply: Reply) -> Exchange:
     if not content and reply.fields.get("reply", "") is None and not error:
         content = "(nil)"
     elif not content and reply.value is not None:
-        content = _text(reply.value)
+        content = value_text(reply.value)
     response = _joined(status, content) if content else error or status or "ok"
     request = reply.request() if reply.request else ""
     return _exchange(request, response, reply.display_node or "", reply.fields)
@@ -45,11 +39,9 @@ def error_text(reply: Reply) -> str:
     return error if content in error else f"{error}: {content}"
 
 
-def step_exchange(request: spec.Request, node: str, fields: Mapping[str, Any]) -> Exchange:
-    """Quote an `http` or `exec` step."""
-    return _exchange(
-        request_text(request), _joined(_status(fields), content_of(fields)), node, fields
-    )
+def exchange_of_fields(request: str, node: str, fields: Mapping[str, Any]) -> Exchange:
+    """Quote a response that is no reply of a client."""
+    return _exchange(request, _joined(_status(fields), content_of(fields)), node, fields)
 
 
 def _exchange(request: str, response: str, node: str, fields: Mapping[str, Any]) -> Exchange:
@@ -77,7 +69,7 @@ def content_of(fields: Mapping[str, Any]) -> str:
         return " | ".join(_first_and_last_line(each, WIDTH // len(streams)) for each in streams)
     for name in _CONTENT:
         # An undecodable body raises an error if it is compared.
-        if (value := fields.get(name)) is not None and (text := _text(value)):
+        if (value := fields.get(name)) is not None and (text := value_text(value)):
             is_page = _PAGE.match(text)
             return (
                 html.unescape(_MARKUP.sub(" ", text[: 8 * EXAMINED])).strip() if is_page else text
@@ -92,66 +84,15 @@ def _first_and_last_line(output: str, width: int) -> str:
     return " … ".join((output.partition("\n")[0], output.rpartition("\n")[2]))
 
 
-def operation_text(operation: spec.OperationSpec, scope: spec.Scope, at: spec.Endpoint) -> str:
-    """Build the request of an operation again, which spares the fast path from keeping it."""
-    arguments = (f"{name}={_json(scope[name])}" for name in operation.parameters)
-    text = built_text(operation, {**at.names, **scope})
-    return text or f"{operation.name}({', '.join(arguments)})"
-
-
-def credentials_among(operation: spec.OperationSpec, arguments: spec.Scope) -> list[str]:
-    """Return the arguments that the name of a parameter, a header or a field marks as secret."""
-    lines = [f"{name}={_json(arguments.get(name))}" for name in operation.parameters]
-    with suppress(*_UNBUILDABLE):
-        request = operation.build(arguments) if operation.build else None
-        if isinstance(request, spec.HttpRequest):
-            lines += [request_text(request), *map(": ".join, request.headers.items())]
-    text = "\n".join(lines)
-    shown = redacted(text)
-    texts = (each for each in arguments.values() if isinstance(each, str))
-    # A short value such as "a" also occurs inside other arguments.
-    return [e for e in texts if len(e) >= SHORTEST_CREDENTIAL and shown.count(e) < text.count(e)]
-
-
-def built_text(operation: spec.OperationSpec, scope: spec.Scope) -> str:
-    with suppress(*_UNBUILDABLE):
-        request = operation.build(scope) if operation.build else None
-        if isinstance(request, spec.Queries):
-            return "; ".join(request_text(each(scope)) for each in request.statements)
-        return request_text(request)
-    return ""
-
-
-def request_text(request: spec.Request | spec.Statement | None) -> str:
-    match request:
-        case spec.HttpRequest():
-            body = _json(request.json) if request.has_json else request.body or ""
-            return f"{request.method} {request.path} {body}"
-        case spec.RedisCommand(words) | spec.Command(words):
-            return _words(words)
-        case spec.Statement(pieces, values):
-            return "?".join(pieces) + (f" with {', '.join(map(_json, values))}" if values else "")
-        case spec.Line(text):
-            return text
-        case spec.ProtocolRequest(_, arguments):
-            # What follows the method and its message is metadata, which carries credentials.
-            return " ".join(_text(each) for each in arguments[:2] if each is not None)
-    return ""
-
-
-def _words(words: Iterable[Any]) -> str:
-    return " ".join(each if each.split() == [each] else _json(each) for each in map(_text, words))
-
-
-def _text(value: Any) -> str:
+def value_text(value: Any) -> str:
     if isinstance(value, Undecodable):
         return f"({value.describe()})"
     if isinstance(value, bytes):
         return bytes_text(value)
-    return value if isinstance(value, str) else _json(value)
+    return value if isinstance(value, str) else value_json(value)
 
 
-def _json(value: Any) -> str:
+def value_json(value: Any) -> str:
     try:
         return json_text(value, ensure_ascii=False, default=str)
     except TypeError, ValueError, RecursionError:

@@ -11,8 +11,8 @@ from collections.abc import Callable, Coroutine, Sequence
 from functools import partial
 from typing import Any
 
-from planc_runtime.clients.flow_steps import CallStep, Steps, flow_steps
-from planc_runtime.clients.spec import ClientSpec
+from planc_runtime.clients.flow_steps import Steps, flow_steps
+from planc_runtime.clients.spec import CallStep, ClientSpec
 from planc_runtime.interfaces.client import (
     Connection,
     FastSender,

@@ -10,9 +10,26 @@ from dataclasses import dataclass, field
 from math import inf
 from typing import Any, NamedTuple
 
-from planc_runtime.clients.flow_results import ResultUse
 from planc_runtime.clients.outcome import ACCEPTED, build_reply, class_of_unreadable
-from planc_runtime.clients.spec import Arguments, OperationSpec, Scope
+from planc_runtime.clients.spec import (
+    Arguments,
+    BoundStep,
+    CallStep,
+    CheckStep,
+    DuringStep,
+    EndStep,
+    FlowSpec,
+    ForStep,
+    HeadStep,
+    LetStep,
+    OperationSpec,
+    PauseStep,
+    Scope,
+    Seconds,
+    UntilStep,
+    WhenStep,
+    WithinStep,
+)
 from planc_runtime.history.http_not_found import CREATING_VERBS
 from planc_runtime.history.operation_kinds import (
     CHECKPOINTS,
@@ -42,90 +59,6 @@ _ROUND_PAUSE = 0.001
 """Lets time pass and other clients run, even if a round of `repeat until` sends nothing."""
 _ROUNDING = 1e-6
 
-Seconds = Callable[[Scope], float]
-
-
-@dataclass(frozen=True, slots=True)
-class Poll:
-    until: Callable[[Scope], Any]
-    statuses: frozenset[int | str]
-    """The statuses that the condition tests for. Other errors never satisfy it."""
-    every: Seconds
-    within: Seconds
-
-
-@dataclass(frozen=True, slots=True)
-class CallStep:
-    operation: str
-    arguments: Callable[[Scope], Arguments]
-    name: str | None
-    changes: bool
-    poll: Poll | None = None
-    needs_fields: bool = False
-    """True if the step reads more of the response than the operation's value."""
-    has_arguments: bool = True
-    use: ResultUse = field(default_factory=ResultUse, kw_only=True)
-
-
-@dataclass(frozen=True, slots=True)
-class CheckStep:
-    text: str
-    violation: Callable[[Scope], str | None]
-    """Returns the values that make the condition false, or None if it holds."""
-
-
-@dataclass(frozen=True, slots=True)
-class LetStep:
-    text: str
-    name: str
-    value: Callable[[Scope], Any]
-    cell_texts: Callable[[Scope], Any]
-
-
-@dataclass(frozen=True, slots=True)
-class WhenStep:
-    text: str
-    holds: Callable[[Scope], bool]
-    exit: int
-
-
-@dataclass(frozen=True, slots=True)
-class ForStep:
-    text: str
-    name: str | None
-    values: Callable[[Scope], Sequence[Any]]
-    exit: int
-    cell_texts: Callable[[Scope], Any] = lambda names: None
-
-
-@dataclass(frozen=True, slots=True)
-class UntilStep:
-    text: str
-    holds: Callable[[Scope], bool]
-    within: Seconds
-    exit: int
-
-
-@dataclass(frozen=True, slots=True)
-class PauseStep:
-    text: str
-    seconds: Seconds
-
-
-@dataclass(frozen=True, slots=True)
-class DuringStep:
-    text: str
-    seconds: Seconds
-    every: float
-    exit: int
-
-
-@dataclass(frozen=True, slots=True)
-class WithinStep:
-    text: str
-    seconds: Seconds
-    exit: int
-
 
 class _Limit(NamedTuple):
     """The deadline of a `within` block that the flow is in."""
@@ -134,25 +67,6 @@ class _Limit(NamedTuple):
     seconds: float
     head: int
     exit: int
-
-
-@dataclass(frozen=True, slots=True)
-class EndStep:
-    next: int
-    names: frozenset[str]
-
-
-HeadStep = WhenStep | ForStep | UntilStep | DuringStep | WithinStep
-BoundStep = CallStep | PauseStep | CheckStep | LetStep | HeadStep | EndStep
-"""A step of `plan.flows`, with functions for its expressions."""
-
-
-@dataclass(frozen=True, slots=True)
-class FlowSpec:
-    steps: tuple[BoundStep, ...]
-    accepts_202: bool = False
-    checkpoints: frozenset[int] | None = None
-    """The positions at which the names are recorded. None if the requests show the whole run."""
 
 
 Action = tuple[CallStep, Arguments] | float

@@ -25,6 +25,7 @@ from planc_runtime.clients.http_redirects import (
     is_unsafe,
     redirect_target,
 )
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.clients.http_urls import is_url, split_url
 from planc_runtime.clients.outcome import (
     ACCEPTED,
@@ -40,7 +41,6 @@ from planc_runtime.clients.spec import (
     ClientSpec,
     CompiledOperation,
     Endpoint,
-    HttpRequest,
     OperationSpec,
     Scope,
     SlowPathRequired,

@@ -17,7 +17,7 @@ from typing import NamedTuple
 from urllib.parse import unquote
 
 from planc_runtime.clients.http_parser import CookieLines
-from planc_runtime.clients.spec import HttpRequest
+from planc_runtime.clients.http_request import HttpRequest
 
 NODES = ""
 """The host under which the cookies of all nodes are stored."""

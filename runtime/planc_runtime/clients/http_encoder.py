@@ -9,7 +9,8 @@ from typing import NamedTuple
 from urllib.parse import quote
 
 from planc_runtime.clients.errors import NotSent
-from planc_runtime.clients.spec import Arguments, HttpRequest, HttpTemplate, Scope
+from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.spec import Arguments, HttpTemplate, Scope
 from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.interfaces.reply_class import ReplyClass
 

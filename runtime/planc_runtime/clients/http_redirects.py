@@ -11,9 +11,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from urllib.parse import SplitResult, urljoin, urlsplit
 
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.clients.http_urls import is_url
 from planc_runtime.clients.outcome import REPEATS
-from planc_runtime.clients.spec import Endpoint, HttpRequest
+from planc_runtime.clients.spec import Endpoint
 
 MAX_REDIRECTS = 5
 """Maximum number of consecutive redirects that are followed."""

@@ -11,8 +11,9 @@ from planc_runtime.clients.errors import NoResponse
 from planc_runtime.clients.http_body import fields_of
 from planc_runtime.clients.http_encoder import RequestEncoder
 from planc_runtime.clients.http_parser import HttpResponse, ResponseParser
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.clients.http_urls import SystemTrust, split_url
-from planc_runtime.clients.spec import Endpoint, HttpRequest
+from planc_runtime.clients.spec import Endpoint
 from planc_runtime.clients.tcp_connection import TcpConnection, host_port, open_connection
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.faults.reply_cuts import ReplyCuts

@@ -10,7 +10,8 @@ from functools import lru_cache
 from urllib.parse import unquote_to_bytes, urlsplit
 
 from planc_runtime.clients.http_encoder import InvalidRequest, merge_headers
-from planc_runtime.clients.spec import Endpoint, HttpRequest
+from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.spec import Endpoint
 from planc_runtime.clients.tls.config import TlsConfig
 
 _URL = re.compile(r"[A-Za-z][-+.A-Za-z0-9]*://[^/?#]*")

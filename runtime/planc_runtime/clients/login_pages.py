@@ -6,7 +6,7 @@ from urllib.parse import urljoin, urlsplit
 
 from planc_runtime.clients.http_parser import HttpResponse
 from planc_runtime.clients.http_redirects import is_unsafe
-from planc_runtime.clients.spec import HttpRequest
+from planc_runtime.clients.http_request import HttpRequest
 
 _TO_ANOTHER_PAGE = (302, 303, 307)
 

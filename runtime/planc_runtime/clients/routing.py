@@ -16,9 +16,9 @@ from typing import Any
 
 from planc_runtime.clients import http_redirects
 from planc_runtime.clients.errors import HungUp, NoResponse, NotSent, ReplyTooLarge
-from planc_runtime.clients.exchange_text import operation_text
 from planc_runtime.clients.fast_path_sender import Sender
 from planc_runtime.clients.outcome import reply_for_error
+from planc_runtime.clients.request_text import operation_text
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.tcp_connection import TcpConnection
 from planc_runtime.clients.transport import (
@@ -35,6 +35,7 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import LATE, ReplyClass
 from planc_runtime.plan.cell_texts import named_arguments
 from planc_vocabulary.additions import Added
+lazy from planc_runtime.clients.impatient_requests import ask_impatiently
 
 PAUSE = 0.02
 """Seconds to wait after every node has refused, to avoid a busy loop against a dead cluster."""
@@ -79,7 +80,7 @@ class RoutedConnection:
         self._fast_path = transport if isinstance(transport, FastPathTransport) else None
         self._ask: Callable[[Endpoint, OperationSpec, Scope], Awaitable[Reply]] = transport.ask
         if spec.hang_ups is not None:
-            self._fast_path, self._ask = None, partial(spec.hang_ups.ask, transport)
+            self._fast_path, self._ask = None, partial(ask_impatiently, spec.hang_ups, transport)
         self._waiting = transport if isinstance(transport, WaitingTransport) else None
         self._permanent = False
         """True if the last refusal was permanent."""

@@ -16,9 +16,10 @@ from planc_runtime.clients.connect import transport_of
 from planc_runtime.clients.errors import Rejected, Unsendable
 from planc_runtime.clients.http_auth import FORBIDDEN, UNAUTHORIZED
 from planc_runtime.clients.http_parser import HttpResponse
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.clients.login_session import Session, after_new_login, in_session
 from planc_runtime.clients.shared_login import SharedLogin, SharedSession
-from planc_runtime.clients.spec import ClientSpec, Endpoint, HttpRequest, OperationSpec, Scope
+from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.streams import MessageStream
 from planc_runtime.clients.transport import RedirectingTransport
 from planc_runtime.interfaces.client import Reply

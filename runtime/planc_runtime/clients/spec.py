@@ -7,10 +7,12 @@ from __future__ import annotations
 
 import os
 from collections import Counter
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.clients.flow_results import ResultUse
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.interfaces.exchange import Origin
 from planc_runtime.interfaces.node import HasAddresses
@@ -21,9 +23,7 @@ from planc_vocabulary.operation_verbs import canonical_verb
 
 if TYPE_CHECKING:
     from planc_runtime.clients.credentials import ServiceLogin
-    from planc_runtime.clients.dialogue import DialogueSpec
     from planc_runtime.clients.error_samples import ErrorSamples
-    from planc_runtime.clients.flow_steps import FlowSpec
     from planc_runtime.clients.hang_ups import HangUps
     from planc_runtime.clients.http_cookies import CookieJar
     from planc_runtime.clients.http_parser import HttpResponse
@@ -99,18 +99,6 @@ class MovingEndpoint(Endpoint):
 @dataclass(frozen=True, slots=True)
 class BalancedEndpoint(Endpoint):
     """An address in front of a cluster. Its `node` is empty, because planc does not choose one."""
-
-
-@dataclass(frozen=True, slots=True)
-class HttpRequest:
-    method: str
-    path: str
-    """A path on the node, or an absolute URL."""
-    headers: Mapping[str, str] = field(default_factory=dict)
-    json: Any = None
-    body: str | None = None
-    has_json: bool = False
-    """Distinguishes `json none` from an absent body."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -190,6 +178,133 @@ class HttpTemplate:
     """None if the requests have no body."""
     prefixes: dict[str, dict[str, bytes | None]] = field(default_factory=dict)
     """Cache of the encoded bytes before the body, by host and by the path's one string argument."""
+
+
+Condition = Callable[[Scope], Any]
+
+
+@dataclass(frozen=True, slots=True)
+class Send:
+    message: Callable[[Scope], str]
+    when: Condition | None = None
+    every: float | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Wait:
+    until: Condition
+    text: str
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class DialogueSpec:
+    steps: tuple[Send | Wait, ...]
+    parameters: tuple[str, ...]
+    """The parameters that the steps read. Requests share a connection only if these are equal."""
+
+
+Seconds = Callable[[Scope], float]
+
+
+@dataclass(frozen=True, slots=True)
+class Poll:
+    until: Callable[[Scope], Any]
+    statuses: frozenset[int | str]
+    """The statuses that the condition tests for. Other errors never satisfy it."""
+    every: Seconds
+    within: Seconds
+
+
+@dataclass(frozen=True, slots=True)
+class CallStep:
+    operation: str
+    arguments: Callable[[Scope], Arguments]
+    name: str | None
+    changes: bool
+    poll: Poll | None = None
+    needs_fields: bool = False
+    """True if the step reads more of the response than the operation's value."""
+    has_arguments: bool = True
+    use: ResultUse = field(default_factory=ResultUse, kw_only=True)
+
+
+@dataclass(frozen=True, slots=True)
+class CheckStep:
+    text: str
+    violation: Callable[[Scope], str | None]
+    """Returns the values that make the condition false, or None if it holds."""
+
+
+@dataclass(frozen=True, slots=True)
+class LetStep:
+    text: str
+    name: str
+    value: Callable[[Scope], Any]
+    cell_texts: Callable[[Scope], Any]
+
+
+@dataclass(frozen=True, slots=True)
+class WhenStep:
+    text: str
+    holds: Callable[[Scope], bool]
+    exit: int
+
+
+@dataclass(frozen=True, slots=True)
+class ForStep:
+    text: str
+    name: str | None
+    values: Callable[[Scope], Sequence[Any]]
+    exit: int
+    cell_texts: Callable[[Scope], Any] = lambda names: None
+
+
+@dataclass(frozen=True, slots=True)
+class UntilStep:
+    text: str
+    holds: Callable[[Scope], bool]
+    within: Seconds
+    exit: int
+
+
+@dataclass(frozen=True, slots=True)
+class PauseStep:
+    text: str
+    seconds: Seconds
+
+
+@dataclass(frozen=True, slots=True)
+class DuringStep:
+    text: str
+    seconds: Seconds
+    every: float
+    exit: int
+
+
+@dataclass(frozen=True, slots=True)
+class WithinStep:
+    text: str
+    seconds: Seconds
+    exit: int
+
+
+@dataclass(frozen=True, slots=True)
+class EndStep:
+    next: int
+    names: frozenset[str]
+
+
+HeadStep = WhenStep | ForStep | UntilStep | DuringStep | WithinStep
+BoundStep = CallStep | PauseStep | CheckStep | LetStep | HeadStep | EndStep
+"""A step of `plan.flows`, with functions for its expressions."""
+
+
+@dataclass(frozen=True, slots=True)
+class FlowSpec:
+    steps: tuple[BoundStep, ...]
+    accepts_202: bool = False
+    checkpoints: frozenset[int] | None = None
+    """The positions at which the names are recorded. None if the requests show the whole run."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,10 +14,10 @@ from typing import Any, NamedTuple
 
 from planc_runtime.clients.credentials import of_driver, passwords_of
 from planc_runtime.clients.errors import NoResponse, NotSent, ReplyTooLarge
-from planc_runtime.clients.exchange_text import request_text
 from planc_runtime.clients.issued_tokens import note_tokens_in
 from planc_runtime.clients.outcome import build_reply, class_of_unreadable
 from planc_runtime.clients.python import PythonTransport
+from planc_runtime.clients.request_text import request_text
 from planc_runtime.clients.spec import (
     ClientSpec,
     Endpoint,

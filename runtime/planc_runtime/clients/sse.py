@@ -22,8 +22,9 @@ from planc_runtime.clients.http_redirects import (
     is_unsafe,
     redirect_target,
 )
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.clients.outcome import outcome_of_status
-from planc_runtime.clients.spec import ClientSpec, Endpoint, HttpRequest, OperationSpec, Scope
+from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.sse_parser import EventParser
 from planc_runtime.clients.stream_connection import (
     Inbox,

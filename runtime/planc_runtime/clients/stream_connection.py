@@ -10,8 +10,9 @@ from typing import Any
 from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.http_cookies import site_name
 from planc_runtime.clients.http_encoder import InvalidRequest
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.clients.http_urls import is_url
-from planc_runtime.clients.spec import ClientSpec, Endpoint, HttpRequest, OperationSpec, Scope
+from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.tcp_connection import open_connection
 from planc_runtime.interfaces.exact_json import parse_json
 

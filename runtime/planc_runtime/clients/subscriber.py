@@ -9,7 +9,7 @@ from math import inf
 from typing import Any, Protocol
 
 from planc_runtime.clients.errors import NoResponse, NotSent
-from planc_runtime.clients.exchange_text import operation_text
+from planc_runtime.clients.request_text import operation_text
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.streams import (
     POSITION,

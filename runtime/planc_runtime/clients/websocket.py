@@ -14,7 +14,7 @@ from typing import Any
 from wsproto import ConnectionType, WSConnection, events
 from wsproto.utilities import ProtocolError
 
-from planc_runtime.clients.dialogue import Dialogue, DialogueSpec, Unanswered
+from planc_runtime.clients.dialogue import Dialogue, Unanswered
 from planc_runtime.clients.errors import (
     MAX_REPLY,
     NoResponse,
@@ -25,7 +25,8 @@ from planc_runtime.clients.errors import (
 )
 from planc_runtime.clients.http_encoder import checked_headers, merge_headers, request_target
 from planc_runtime.clients.http_parser import join_headers
-from planc_runtime.clients.spec import ClientSpec, Endpoint, HttpRequest, OperationSpec, Scope
+from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.spec import ClientSpec, DialogueSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.stream_connection import (
     StreamConnection,
     message_fields,

@@ -9,7 +9,7 @@ from typing import Any, Protocol
 
 from planc_runtime.clients.spec import ClientSpec
 from planc_runtime.faults.active_fault_registry import ActiveFault
-from planc_runtime.faults.interfaces import FaultTarget
+from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.node import Launch, NodeFiles
 from planc_runtime.plan.entities import Client, Service, Workload

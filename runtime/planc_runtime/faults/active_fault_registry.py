@@ -12,7 +12,8 @@ from planc_runtime.backend_support.fault_handles import PendingHandle
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.faults.armed_faults import ArmedFaults
 from planc_runtime.faults.fault_division import Divide
-from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
+from planc_runtime.faults.fault_target import FaultTarget
+from planc_runtime.faults.interfaces import FaultTopology
 from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.faults.uninterruptible import uninterruptible as uninterruptible
 from planc_runtime.history.verdict import FaultWindow

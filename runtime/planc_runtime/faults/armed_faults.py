@@ -15,7 +15,8 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.errors import NotSupported, PlancError
 from planc_runtime.faults.capability_checks import needed_by, require
-from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopology
+from planc_runtime.faults.fault_target import FaultTarget
+from planc_runtime.faults.interfaces import Evaluator, FaultTopology
 from planc_runtime.faults.process_faults import UP
 from planc_runtime.faults.target_resolver import Targets, resolve_targets
 from planc_runtime.faults.uninterruptible import uninterruptible

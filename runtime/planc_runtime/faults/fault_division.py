@@ -7,7 +7,8 @@ from collections.abc import Callable, Sequence
 from random import Random
 
 from planc_runtime.backend_support.fault_handles import PendingHandle
-from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
+from planc_runtime.faults.fault_target import FaultTarget
+from planc_runtime.faults.interfaces import FaultTopology
 from planc_runtime.faults.link_faults import impair
 from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.faults.target_resolver import Targets

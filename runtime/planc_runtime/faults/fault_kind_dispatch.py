@@ -10,8 +10,9 @@ from planc_runtime.backend_support.fault_handles import CallbackHandle
 from planc_runtime.errors import CannotRun
 from planc_runtime.faults import hook_faults, link_faults, pod_faults, process_faults
 from planc_runtime.faults.capability_checks import needed_by, require
-from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
-from planc_runtime.faults.reply_cuts import begin_cuts
+from planc_runtime.faults.fault_target import FaultTarget
+from planc_runtime.faults.interfaces import FaultTopology
+from planc_runtime.faults.link_faults import begin_cuts
 from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, skipped

@@ -1,49 +1,17 @@
-"""The fault that makes planc's clients hang up on a node. `clients.hang_ups` carries it out."""
+"""The fault that makes planc's clients hang up on a node. `clients.hang_ups` times it."""
 
 from __future__ import annotations
 
-import mmap
 from dataclasses import replace
 from typing import Any
 
 from planc_runtime.backend_support.fault_handles import CallbackHandle
+from planc_runtime.faults.hang_up_switches import Switches, switch_of
 from planc_runtime.faults.interfaces import FaultTopology
 from planc_runtime.faults.link_faults import port_numbers
 from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Effect, Evidence, installed, skipped
-
-Switches = dict[tuple[str, int | None], "HangUpSwitch"]
-"""The switches by address and port. The port None stands for all ports."""
-_FAULTS, _HANG_UPS = 0, 1
-
-
-class HangUpSwitch:
-    """The state of the fault for one destination, in memory that forked load processes share.
-
-    Two processes that count at the same instant may count once, which still proves an effect.
-    """
-
-    def __init__(self) -> None:
-        self._cells = memoryview(mmap.mmap(-1, 16)).cast("q")
-
-    @property
-    def is_on(self) -> bool:
-        return self._cells[_FAULTS] > 0
-
-    def turn(self, *, on: bool) -> int:
-        """Begin or end one fault, and return the number of hang-ups so far."""
-        self._cells[_FAULTS] += 1 if on else -1
-        return self._cells[_HANG_UPS]
-
-    def count(self) -> None:
-        self._cells[_HANG_UPS] += 1
-
-
-def switch_of(switches: Switches, address: str, port: int | None) -> HangUpSwitch:
-    if (address, port) not in switches:
-        switches[address, port] = HangUpSwitch()
-    return switches[address, port]
 
 
 def hang_up(targets: Targets, port: str | None, topology: FaultTopology) -> list[FaultHandle]:

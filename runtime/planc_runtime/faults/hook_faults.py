@@ -8,7 +8,7 @@ from typing import Any
 
 from planc_runtime.backend_support.fault_handles import CallbackHandle
 from planc_runtime.errors import CannotRun, NotSupported
-from planc_runtime.faults.interfaces import FaultTarget
+from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.faults.process_faults import UP
 from planc_runtime.interfaces.backend import CanPause, FaultHandle, World
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, skipped

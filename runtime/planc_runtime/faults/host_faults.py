@@ -8,7 +8,8 @@ from typing import Any
 
 from planc_runtime.backend_support.fault_handles import CallbackHandle
 from planc_runtime.errors import CannotRun, NotSupported
-from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
+from planc_runtime.faults.fault_target import FaultTarget
+from planc_runtime.faults.interfaces import FaultTopology
 from planc_runtime.interfaces.backend import (
     DamagesFiles,
     FaultHandle,

@@ -24,14 +24,9 @@ from planc_runtime.faults.active_fault_registry import (
 from planc_runtime.faults.armed_faults import ArmedFault
 from planc_runtime.faults.fault_division import division_of
 from planc_runtime.faults.fault_kind_dispatch import apply_fault
+from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.faults.hook_faults import has_no_undo
-from planc_runtime.faults.interfaces import (
-    Evaluator,
-    FaultTarget,
-    FaultTopology,
-    Statements,
-    Upgrades,
-)
+from planc_runtime.faults.interfaces import Evaluator, FaultTopology, Statements, Upgrades
 from planc_runtime.faults.pod_faults import KINDS as POD_FAULTS
 from planc_runtime.faults.pod_faults import with_colocated
 from planc_runtime.faults.process_faults import UP, on_each, start

@@ -14,9 +14,9 @@ from typing import Any
 from planc_runtime.backend_support.fault_handles import CallbackHandle
 from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.faults.capability_checks import require
-from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
+from planc_runtime.faults.fault_target import FaultTarget
+from planc_runtime.faults.interfaces import FaultTopology
 from planc_runtime.faults.link_faults_for_new_clients import Cut, ExtendableHandle
-from planc_runtime.faults.reply_cuts import begin_cuts
 from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle, HasLinks, HasPortFaults
 from planc_runtime.interfaces.external_nodes import SharesClientAddress
@@ -272,3 +272,13 @@ async def flap(impair_links: Impair, pairs: Pairs, period: float) -> FaultHandle
         return replace(summary, effect=effect)
 
     return CallbackHandle(first.evidence, heal)
+
+
+def begin_cuts(
+    topology: FaultTopology, nodes: Sequence[Any], ports: Mapping[str, int] | None = None
+) -> Callable[[], None]:
+    """Record a fault of some nodes or mocks, with the port of each if it is limited to one."""
+    if not nodes:
+        return lambda: None
+    hit = (node for node in nodes if not node.is_mock and (not ports or node.machine in ports))
+    return topology.reply_cuts.begin((node.host, (ports or {}).get(node.machine)) for node in hit)

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from planc_runtime.backend_support.fault_handles import CallbackHandle
 from planc_runtime.errors import CannotRun
-from planc_runtime.faults.interfaces import FaultTarget
+from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Effect, Evidence, installed, skipped
 

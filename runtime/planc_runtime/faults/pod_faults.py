@@ -6,7 +6,8 @@ import asyncio
 from collections.abc import Sequence
 
 from planc_runtime.errors import NotSupported
-from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
+from planc_runtime.faults.fault_target import FaultTarget
+from planc_runtime.faults.interfaces import FaultTopology
 from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.targets import ManagesPods

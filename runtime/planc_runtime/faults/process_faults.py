@@ -8,7 +8,8 @@ from functools import partial
 
 from planc_runtime.backend_support.fault_handles import CallbackHandle
 from planc_runtime.errors import NotSupported
-from planc_runtime.faults.interfaces import FaultTarget, FaultTopology, PausesItself
+from planc_runtime.faults.fault_target import FaultTarget, PausesItself
+from planc_runtime.faults.interfaces import FaultTopology
 from planc_runtime.interfaces.backend import (
     CanPause,
     ControlsWriteBack,

@@ -7,11 +7,7 @@ it. planc's own clients ask this record instead.
 from __future__ import annotations
 
 import mmap
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any
-
-if TYPE_CHECKING:
-    from planc_runtime.faults.interfaces import FaultTopology
+from collections.abc import Callable, Iterable
 
 Place = tuple[str, int | None]
 """An address and a port. The port None stands for all ports."""
@@ -59,13 +55,3 @@ class ReplyCuts:
         watched = [each for each in known if each is not None] or [self._anywhere]
         ended = [each[_ENDED] for each in watched]
         return lambda: any(e[_BEGUN] > before for e, before in zip(watched, ended, strict=True))
-
-
-def begin_cuts(
-    topology: FaultTopology, nodes: Sequence[Any], ports: Mapping[str, int] | None = None
-) -> Callable[[], None]:
-    """Record a fault of some nodes or mocks, with the port of each if it is limited to one."""
-    if not nodes:
-        return lambda: None
-    hit = (node for node in nodes if not node.is_mock and (not ports or node.machine in ports))
-    return topology.reply_cuts.begin((node.host, (ports or {}).get(node.machine)) for node in hit)

@@ -9,7 +9,8 @@ from random import Random
 from typing import Any
 
 from planc_runtime.errors import PlancError
-from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopology
+from planc_runtime.faults.fault_target import FaultTarget
+from planc_runtime.faults.interfaces import Evaluator, FaultTopology
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.comparisons import Range

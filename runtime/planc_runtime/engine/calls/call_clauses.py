@@ -7,6 +7,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 
 from planc_runtime.clients import spec as clients
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.engine.calls.target_node_resolver import CLAUSES
 from planc_runtime.engine.nodes.template_rendering import number, render_headers
 from planc_runtime.plan.actions import Step
@@ -41,7 +42,7 @@ class CallClauses:
     def _builder(self, build: _Builder) -> _Builder:
         def with_headers(names: clients.Scope) -> clients.Request:
             request = build(names)
-            assert isinstance(request, clients.HttpRequest)
+            assert isinstance(request, HttpRequest)
             return replace(request, headers=self._replacing(request.headers))
 
         return with_headers

@@ -19,11 +19,12 @@ from planc_runtime.clients.connect import connect
 from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.errors import NoResponse as NoAnswer
 from planc_runtime.clients.errors import NotSent
-from planc_runtime.clients.exchange_text import content_of, exchange_of, step_exchange
+from planc_runtime.clients.exchange_text import content_of, exchange_of
 from planc_runtime.clients.flow_steps import flow_steps
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.http_encoder import InvalidRequest
 from planc_runtime.clients.http_step_client import send
+from planc_runtime.clients.request_text import step_exchange
 from planc_runtime.clients.routing import MISDIRECTED
 from planc_runtime.clients.spec import Command, OperationSpec
 from planc_runtime.clients.status_classes import class_of_status

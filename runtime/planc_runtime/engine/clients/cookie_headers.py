@@ -8,6 +8,7 @@ from typing import Any
 
 from planc_runtime.clients import spec as clients
 from planc_runtime.clients.http_redirects import is_unsafe
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.engine.nodes.template_rendering import render_headers
 from planc_runtime.plan.builtin_functions import reads_cookie
 from planc_runtime.plan.entities import Client
@@ -29,7 +30,7 @@ def _builder(
     def with_headers(names: clients.Scope) -> clients.Request:
         request = build(names)
         headers: dict[str, str] = {}
-        assert isinstance(request, clients.HttpRequest)
+        assert isinstance(request, HttpRequest)
         for name, value in varying.items():
             try:
                 headers |= render_headers({name: value}, Scope(names, scope.view))

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 from planc_runtime.clients import spec as clients
-from planc_runtime.clients.dialogue import DialogueSpec, Send, Wait
+from planc_runtime.clients.spec import DialogueSpec, Send, Wait
 from planc_runtime.engine.nodes.template_rendering import plain, render_template
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.exact_json import json_text

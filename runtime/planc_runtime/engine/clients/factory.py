@@ -10,7 +10,8 @@ from typing import TYPE_CHECKING, Any
 
 from planc_host.bundled_libraries import BUNDLED_FOLDER, STALE_REPLICAS, STAND_INS
 from planc_runtime.clients import spec as clients
-from planc_runtime.clients.exchange_text import built_text, credentials_among
+from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.request_text import built_text, credentials_among
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.prepared_requests import (
     form_of,
@@ -386,8 +387,8 @@ def statement(text: Any, scope: Scope, names: clients.Scope) -> clients.Statemen
     return clients.Statement(tuple(pieces), tuple(values))
 
 
-def _http(action: Http, scope: Scope) -> clients.HttpRequest:
-    return clients.HttpRequest(
+def _http(action: Http, scope: Scope) -> HttpRequest:
+    return HttpRequest(
         render_template(action.method, scope),
         render_template(action.path, scope),
         render_headers(action.headers, scope),

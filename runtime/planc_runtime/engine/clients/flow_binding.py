@@ -11,8 +11,8 @@ from typing import Any
 
 from planc_runtime.clients import spec as clients
 from planc_runtime.clients.flow_results import ResultUse
-from planc_runtime.clients.flow_steps import (
-    READ_ONLY,
+from planc_runtime.clients.flow_steps import READ_ONLY
+from planc_runtime.clients.spec import (
     BoundStep,
     CallStep,
     CheckStep,

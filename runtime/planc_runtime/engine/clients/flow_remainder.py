@@ -10,9 +10,9 @@ from itertools import takewhile
 from typing import Any
 
 from planc_runtime.checkers.operation_formatting import value_text
-from planc_runtime.clients.flow_steps import CallStep, FlowRun, FlowSpec
+from planc_runtime.clients.flow_steps import FlowRun
 from planc_runtime.clients.outcome import ACCEPTED
-from planc_runtime.clients.spec import ClientSpec
+from planc_runtime.clients.spec import CallStep, ClientSpec, FlowSpec
 from planc_runtime.engine.clients.sent_operations import is_read, is_unauthorized
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import (

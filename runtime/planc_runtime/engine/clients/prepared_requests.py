@@ -7,7 +7,8 @@ from collections.abc import Callable
 from typing import Any
 
 from planc_runtime.clients import spec
-from planc_runtime.clients.spec import Arguments, HttpRequest, HttpTemplate
+from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.spec import Arguments, HttpTemplate
 from planc_runtime.engine.nodes.template_rendering import render_template
 from planc_runtime.plan.compiled_expr import ExprCompiler, Names, NotCompilable, compile_expr
 from planc_runtime.plan.compound_expr import Text, deep_value

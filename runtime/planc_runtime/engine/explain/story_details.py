@@ -13,7 +13,7 @@ from typing import Any
 
 from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Log, lines_of
 from planc_runtime.checkers.witnesses import witness_of
-from planc_runtime.clients.exchange_text import SHORTEST_CREDENTIAL
+from planc_runtime.clients.request_text import SHORTEST_CREDENTIAL
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.explain.accounts import QUOTING_FIELDS
 from planc_runtime.engine.explain.outage_sequel import describe_sequel

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from planc_runtime.clients.spec import HttpRequest
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.engine.nodes.template_rendering import plain, render_headers, render_template
 from planc_runtime.plan.excerpts import EXAMINED, redacted
 from planc_runtime.plan.requests import NOTHING, Http

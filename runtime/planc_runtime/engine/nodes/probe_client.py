@@ -14,7 +14,7 @@ from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.http_encoder import RequestEncoder
 from planc_runtime.clients.http_parser import HttpResponse as HttpResponse
 from planc_runtime.clients.http_parser import ResponseParser
-from planc_runtime.clients.spec import HttpRequest
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.clients.tcp_connection import TcpConnection, host_port, resolve_future
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.clients.tls.encrypted_transport import connect_tls

@@ -17,7 +17,7 @@ from planc_runtime.interfaces.targets import SharesData
 from planc_vocabulary.cluster_tag import ClusterTag
 
 if TYPE_CHECKING:
-    from planc_runtime.faults.hang_ups import Switches
+    from planc_runtime.faults.hang_up_switches import Switches
     from planc_runtime.faults.moving_names import MovingName
 
 OBSERVER = "planc"

@@ -6,8 +6,8 @@ import asyncio
 import contextlib
 from dataclasses import dataclass
 
-from planc_runtime.clients.exchange_text import step_exchange
 from planc_runtime.clients.http_body import fields_of
+from planc_runtime.clients.request_text import step_exchange
 from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed

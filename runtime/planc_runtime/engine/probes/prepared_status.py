@@ -10,7 +10,7 @@ from typing import Any
 
 from planc_runtime.clients.http_body import fields_of
 from planc_runtime.clients.http_parser import HttpResponse
-from planc_runtime.clients.spec import HttpRequest
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.plan.compiled_expr import compile_unguarded
 from planc_runtime.plan.entities import Service

@@ -30,7 +30,7 @@ from planc_runtime.faults.active_fault_registry import (
     uninterruptible,
 )
 from planc_runtime.faults.fault_division import by_node
-from planc_runtime.faults.interfaces import FaultTarget
+from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.faults.process_faults import UP
 from planc_runtime.faults.statement_completion_tracker import Entry
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, installed, skipped

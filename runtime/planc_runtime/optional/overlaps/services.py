@@ -7,7 +7,7 @@ import time
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 
-from planc_runtime.clients.spec import HttpRequest
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.clients.exchange_text import step_exchange
+from planc_runtime.clients.request_text import step_exchange
 from planc_runtime.clients.spec import Command
 from planc_runtime.engine.explain.failure_message import render
 from planc_runtime.report.plain_text import describe

@@ -7,8 +7,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from planc_runtime.clients.exchange_text import credentials_among
-from planc_runtime.clients.spec import HttpRequest
+from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.request_text import credentials_among
 from planc_runtime.history.verdict import Result
 from planc_runtime.report.plain_text import describe
 from planc_runtime.results.failure_text import failure_lines, failure_text, stories_of

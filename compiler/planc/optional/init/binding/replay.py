@@ -42,7 +42,7 @@ from planc.optional.init.recording.survey.request_templates import (
 )
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.http_encoder import body_of
-from planc_runtime.clients.spec import HttpRequest
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.plan.builtin_functions import text_of
 from planc_runtime.plan.dates import date_after
 from planc_runtime.plan.expr import Expr

@@ -24,7 +24,8 @@ from planc.optional.init.recording.plan_client import exchange, new_jar, send_to
 from planc.optional.init.recording.survey.request_templates import LOGIN, Request
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.http_redirects import MAX_REDIRECTS, redirect_target
-from planc_runtime.clients.spec import Endpoint, HttpRequest
+from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.spec import Endpoint
 
 
 class Response(Page):

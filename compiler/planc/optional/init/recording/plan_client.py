@@ -17,8 +17,9 @@ from planc_runtime.clients.http_body import fields_of
 from planc_runtime.clients.http_cookies import CookieJar, site_name
 from planc_runtime.clients.http_encoder import RequestEncoder, body_of, request_target
 from planc_runtime.clients.http_parser import CookieLines, HttpResponse, ResponseParser
+from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.clients.http_step_client import ask_once
-from planc_runtime.clients.spec import Endpoint, HttpRequest
+from planc_runtime.clients.spec import Endpoint
 
 Send = Callable[[EntryPoint, SentRequest], Answer]
 """Carries a request to an entry point. The status is 0 if there was no complete response."""
