@@ -175,6 +175,7 @@ from planc_runtime.plan.dialogues import dialogue_step as dialogue_step
 from planc_runtime.plan.entities import Cluster as Cluster
 from planc_runtime.plan.entities import Plan as Plan
 from planc_runtime.plan.entities import Stop
+from planc_runtime.plan.entities import depends_on as depends_on
 from planc_runtime.plan.environment_variables import env as env
 from planc_runtime.plan.expectations import after_heal as after_heal
 from planc_runtime.plan.expectations import before_faults as before_faults
@@ -273,7 +274,6 @@ from planc_runtime.plan.form_encoding import form_body as form_body
 from planc_runtime.plan.form_encoding import multipart_body as multipart_body
 from planc_runtime.plan.library_loader import library as library
 from planc_runtime.plan.lifecycle_settings import args as args
-from planc_runtime.plan.lifecycle_settings import depends_on as depends_on
 from planc_runtime.plan.lifecycle_settings import job as job
 from planc_runtime.plan.lifecycle_settings import restart_policy as restart_policy
 from planc_runtime.plan.node_targets import all_of as all_of

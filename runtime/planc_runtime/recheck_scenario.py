@@ -12,8 +12,7 @@ from planc_host.text_sanitizer import sanitize
 from planc_runtime.engine.summary.replay import replay_scenario
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.verdict import Result
-from planc_runtime.results.excuse_lines import excuse_lines
-from planc_runtime.results.summary import ScenarioSummary
+from planc_runtime.results.summary import ScenarioSummary, excuse_lines
 from planc_runtime.results.verdict_rule import AS_EXPECTED
 
 

@@ -19,8 +19,8 @@ from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
 from planc_runtime.parent_watchdog import start_watchdog
 from planc_runtime.plan.scenario import DECLARATION
-from planc_runtime.pytest_plugin.collection import import_generated
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
+from planc_runtime.pytest_plugin.generated_import import import_generated
 from planc_runtime.pytest_plugin.shared_host import run_in_turn
 from planc_runtime.results.progress_messages import Notice, ScenarioResult, encode
 from planc_runtime.results.session_ledger import LEDGER

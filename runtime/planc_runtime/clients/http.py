@@ -51,7 +51,8 @@ from planc_runtime.history.http_not_found import READING_VERBS, can_be_absent
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.scope import COOKIE_JAR, Missing
+from planc_runtime.plan.evaluation_errors import Missing
+from planc_runtime.plan.scope import COOKIE_JAR
 from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_verbs import VERBS
 

@@ -16,7 +16,8 @@ from planc_runtime.history.http_not_found import READING_VERBS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.scope import BodyCut, BodyTruncated, BodyUndecodable, NoColumn
+from planc_runtime.plan.evaluation_errors import NoColumn
+from planc_runtime.plan.scope import BodyCut, BodyTruncated, BodyUndecodable
 from planc_vocabulary.operation_verbs import VERBS
 
 CALLED_UNKNOWN, CALLED_FAILED = "the plan calls it unknown", "the plan calls it failed"

@@ -24,7 +24,7 @@ from planc_runtime.clients.streams import MessageStream
 from planc_runtime.clients.transport import RedirectingTransport
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_vocabulary.additions import Added
 
 _REJECTIONS = (UNAUTHORIZED, FORBIDDEN, "UNAUTHENTICATED", "PERMISSION_DENIED")

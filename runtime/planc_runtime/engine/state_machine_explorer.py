@@ -20,9 +20,9 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import StateMachine, Transition
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import Expr, NamedValue
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.scope import Missing
 
 SETTLE = 5.0
 """Seconds that a legal transition may take to reach its target state."""

@@ -67,9 +67,9 @@ from planc_runtime.plan.actions import (
     Within,
 )
 from planc_runtime.plan.ambiguous_names import stable_text
+from planc_runtime.plan.evaluation_errors import Missing, NotNodes, WrongItems
 from planc_runtime.plan.expr import Expr, NamedValue, let, value_of
 from planc_runtime.plan.fault_formatting import applied_text
-from planc_runtime.plan.scope import Missing, NotNodes, WrongItems
 from planc_runtime.plan.upgrades import Upgrade
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.plan.variables import Assignment, ScopedBlock

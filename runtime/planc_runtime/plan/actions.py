@@ -10,10 +10,11 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_runtime.plan.amount_formatting import bandwidth, duration, percent, size
 from planc_runtime.plan.compound_expr import Between
 from planc_runtime.plan.expr import Expr, describe
-from planc_runtime.plan.fault_formatting import fault_text
 from planc_runtime.plan.location import SourceLocation, caller_location, marked
+from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.io_steps import Moment, Verb
 
 
@@ -75,7 +76,7 @@ class Fault(Action):
     """If it is set, the statement only arms the fault, which is injected when the step comes."""
 
     def describe(self) -> str:
-        return fault_text(self)
+        return _fault_text(self)
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -377,3 +378,56 @@ def do_never(condition: Any, *, xfail: str = "") -> Action:
 def do_abort_when(condition: Any) -> Action:
     """End the scenario as soon as a condition holds, as an action."""
     return Step("abort_when", (condition,), {}, caller_location())
+
+
+def _fault_text(fault: Fault) -> str:
+    """Return a fault in plan syntax."""
+    text = FAULTS[fault.kind].render(_slot_texts(fault))
+    if fault.port is not None:
+        text += f" on port {fault.port}"
+    if (step := fault.trigger) is not None:
+        subject = "it" if step.subject is None else describe(step.subject)
+        text += f" {step.moment} {subject} {step.verb} {describe(step.label)}"
+        text += "" if step.peer is None else f" to {describe(step.peer)}"
+        text += (
+            "" if describe(step.occurrence) == "1" else f" occurrence {describe(step.occurrence)}"
+        )
+    if fault.seconds is not None:
+        text += f" for {duration(fault.seconds)}"
+    if fault.every is not None:
+        text += f" every {duration(fault.every)}"
+    return text
+
+
+def _slot_texts(fault: Fault) -> Callable[[str], str]:
+    """Return a function that formats each slot of the fault's syntax, in source order."""
+    targets = [describe(target) for target in fault.targets]
+    if fault.kind == "partition" and len(targets) > 2:
+        targets = [targets[0], " | ".join(targets[1:])]
+    waiting = iter(targets)
+    given = fault.params
+    shown: dict[str, Callable[[Any], str]] = {
+        "delay": duration,
+        "period": duration,
+        "by": percent if fault.kind == "drift" else duration,
+        "share": percent,
+        "rate": bandwidth,
+        "size": size,
+        "signal": str,
+        "hook": str,
+    }
+    jitter = f" +/- {duration(given['jitter'])}" if given.get("jitter") else ""
+
+    def value(slot: str) -> str:
+        match slot:
+            case "nodes":
+                return next(waiting, "")
+            case "links":
+                return fault.links.describe() if fault.links else ""
+            case "pattern" | "outcome" if slot not in given:
+                return ""
+            case "delay" | "by":
+                return shown[slot](given[slot]) + jitter
+        return shown.get(slot, describe)(given[slot])
+
+    return value

@@ -14,6 +14,7 @@ from planc_runtime.interfaces.unit_formatting import show_literal
 from planc_runtime.plan.comparisons import InvalidComparison, NodeTexts, equal
 from planc_runtime.plan.compound_expr import Call, Items, Text
 from planc_runtime.plan.comprehensions import Comprehension
+from planc_runtime.plan.evaluation_errors import Missing, WrongType
 from planc_runtime.plan.expr import (
     Binary,
     Expr,
@@ -29,7 +30,7 @@ from planc_runtime.plan.expr import (
 from planc_runtime.plan.node_targets import AsNodes, nodes_in, with_port
 from planc_runtime.plan.nodeset import Each, NodeSet, NodeView, Records, field_of, flat
 from planc_runtime.plan.patterns import python_pattern
-from planc_runtime.plan.scope import COOKIE_JAR, Missing, Scope, WrongType
+from planc_runtime.plan.scope import COOKIE_JAR, Scope
 from planc_runtime.plan.value_formatting import as_text, show
 from planc_vocabulary.decimals import add, parse_decimal, plain_number, total
 from planc_vocabulary.port_selection import port_number

@@ -11,6 +11,7 @@ from typing import Any, Literal
 
 from planc_runtime.interfaces.exchange import Quote
 from planc_runtime.plan.actions import Action, Step
+from planc_runtime.plan.evaluation_errors import Missing, NotObserved
 from planc_runtime.plan.expr import (
     AsyncExpr,
     Binary,
@@ -22,7 +23,7 @@ from planc_runtime.plan.expr import (
     only_expressions,
     prefetch,
 )
-from planc_runtime.plan.scope import Missing, NotObserved, Scope, response_name
+from planc_runtime.plan.scope import Scope, response_name
 from planc_runtime.plan.truth import is_true
 
 ExpectedOutcome = Literal["ok", "fails", "late", "has"]

@@ -13,8 +13,9 @@ from typing import Any
 from planc_runtime.interfaces.exchange import EXAMPLES, Quote
 from planc_runtime.plan.call_conditions import CallCondition, CallOutcome
 from planc_runtime.plan.compound_expr import Call
+from planc_runtime.plan.evaluation_errors import Disagreement, Missing
 from planc_runtime.plan.expr import CallResult, Expr, Field, NamedValue, subexpressions
-from planc_runtime.plan.scope import Disagreement, Missing, Scope
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.truth import is_true
 from planc_runtime.plan.value_formatting import show
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import operator
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass
 from functools import partial
 from numbers import Number
 from typing import Any
@@ -16,6 +15,7 @@ from typing import Any
 from planc_runtime.interfaces.http_headers import Headers, with_lower_names
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.patterns import python_pattern
+from planc_runtime.plan.ranges import Range
 from planc_runtime.plan.value_formatting import as_text, show
 from planc_vocabulary.decimals import plain_number
 
@@ -31,24 +31,6 @@ class InvalidComparison(Exception):
 
 class TypeMismatch(InvalidComparison):
     """No values of these types can be compared."""
-
-
-@dataclass(frozen=True, slots=True)
-class Range:
-    """A range with both of its ends. As an amount, it is sampled uniformly."""
-
-    low: float
-    high: float
-
-    def whole_numbers(self) -> range | None:
-        """Return the numbers from one end to the other, or None unless both are whole."""
-        ends = (self.low, self.high)
-        if all(isinstance(end, int | float) and end % 1 == 0 for end in ends):
-            return range(int(self.low), int(self.high) + 1)
-        return None
-
-    def __repr__(self) -> str:
-        return f"{show(self.low)}..{show(self.high)}"
 
 
 class NodeTexts(Each):

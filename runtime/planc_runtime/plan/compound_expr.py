@@ -9,7 +9,14 @@ from typing import Any, ClassVar
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.cell_texts import as_typed, texts_at
-from planc_runtime.plan.comparisons import Range
+from planc_runtime.plan.evaluation_errors import (
+    Incomparable,
+    Missing,
+    NoColumn,
+    NodeDown,
+    Undecided,
+    WrongItems,
+)
 from planc_runtime.plan.expr import (
     AsyncExpr,
     Binary,
@@ -25,16 +32,8 @@ from planc_runtime.plan.expr import (
     value_of,
 )
 from planc_runtime.plan.nodeset import flat
-from planc_runtime.plan.scope import (
-    BodyUndecodable,
-    Incomparable,
-    Missing,
-    NoColumn,
-    NodeDown,
-    Scope,
-    Undecided,
-    WrongItems,
-)
+from planc_runtime.plan.ranges import Range
+from planc_runtime.plan.scope import BodyUndecodable, Scope
 from planc_runtime.plan.truth import (
     LIST_CONDITIONS,
     checked_list,

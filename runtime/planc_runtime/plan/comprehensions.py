@@ -23,6 +23,7 @@ from planc_runtime.plan.compound_expr import (
     OrNone,
     Text,
 )
+from planc_runtime.plan.evaluation_errors import Missing, NodeDown, WrongType
 from planc_runtime.plan.expr import (
     AsyncExpr,
     Binary,
@@ -39,7 +40,7 @@ from planc_runtime.plan.expr import (
     value_of,
 )
 from planc_runtime.plan.nodeset import Each, NodeSet, Requests, flat
-from planc_runtime.plan.scope import Missing, NodeDown, Scope, WrongType
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.truth import Truths, is_true
 from planc_runtime.plan.value_formatting import show
 from planc_runtime.plan.value_range_checks import check_limit, is_lazy, size_of

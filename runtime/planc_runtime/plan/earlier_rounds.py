@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.list_index import common_start, key_of
+from planc_runtime.plan.ranges import Range
 
 
 class EarlierRounds:

@@ -483,3 +483,8 @@ class StateMachine:
     of: Service | None = None
     state: Any = None
     initial: str | None = None
+
+
+def depends_on(cluster: Cluster | str, condition: str = "ready") -> Dependency:
+    """Declare that a cluster starts after another one has started, is ready or has completed."""
+    return Dependency(cluster if isinstance(cluster, str) else cluster.name, condition)

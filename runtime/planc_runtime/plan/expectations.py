@@ -16,6 +16,7 @@ from planc_runtime.history.windows import (
     period_text,
 )
 from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import (
     AsyncExpr,
     Expr,
@@ -25,7 +26,7 @@ from planc_runtime.plan.expr import (
     subexpressions,
     value_of,
 )
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.scope import Scope
 from planc_vocabulary.measures import MEASURES_BY_LABEL
 
 WORKLOADS = "workloads of the runs"

@@ -23,16 +23,10 @@ from planc_runtime.interfaces.exchange import Quote
 from planc_runtime.plan.ambiguous_names import IS_KEY
 from planc_runtime.plan.cell_texts import CELL_TEXTS, texts_at
 from planc_runtime.plan.comparisons import LENIENT, STRICT, InvalidComparison, TypeMismatch
+from planc_runtime.plan.evaluation_errors import Incomparable, Missing, NotObserved, WrongType
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import Each, NodeSet, TestedName, field_of
-from planc_runtime.plan.scope import (
-    Incomparable,
-    Missing,
-    NotObserved,
-    Scope,
-    WrongType,
-    response_name,
-)
+from planc_runtime.plan.scope import Scope, response_name
 from planc_runtime.plan.sourcemap import assigned_name
 from planc_runtime.plan.value_formatting import show
 from planc_runtime.plan.value_range_checks import check_limit

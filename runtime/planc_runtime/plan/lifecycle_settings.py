@@ -3,10 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
-
-if TYPE_CHECKING:
-    from planc_runtime.plan.entities import Cluster
+from typing import Any
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,11 +44,6 @@ class Args:
 def args(text: Any, when: Any = True, once: bool = False) -> Args:
     """Declare arguments for the nodes that meet a condition. With `once`, a restart omits them."""
     return Args(text, when, once)
-
-
-def depends_on(cluster: Cluster | str, condition: str = "ready") -> Dependency:
-    """Declare that a cluster starts after another one has started, is ready or has completed."""
-    return Dependency(cluster if isinstance(cluster, str) else cluster.name, condition)
 
 
 def job(within: float = 600.0) -> Job:

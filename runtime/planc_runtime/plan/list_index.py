@@ -15,7 +15,7 @@ from typing import Any
 
 from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.interfaces.text_conversion import bytes_text
-from planc_runtime.plan.comparisons import Range
+from planc_runtime.plan.ranges import Range
 from planc_runtime.plan.scope import RECENT_INDEXES
 from planc_vocabulary.decimals import LongNumber, plain_number
 

@@ -15,7 +15,7 @@ from typing import Any
 
 from planc_runtime.interfaces.node import NodeLog
 from planc_runtime.interfaces.text_conversion import file_text
-from planc_runtime.plan.comparisons import STRICT
+from planc_runtime.plan.patterns import python_pattern
 
 _CHECKED_BYTES = 4096
 """So much is read again, to notice that the log has been shortened or replaced."""
@@ -49,9 +49,9 @@ class LogText:
         return _go_on(search, log, lambda text: part in text, part.count("\n"))
 
     def matches(self, log: NodeLog, pattern: str) -> bool:
-        matches = STRICT["matches"]
+        find = python_pattern(pattern).find
         search = self._searches.setdefault(("pattern", pattern), _Search())
-        return _go_on(search, log, lambda text: matches(text, pattern), _line_breaks(pattern))
+        return _go_on(search, log, lambda text: find(text) is not None, _line_breaks(pattern))
 
 
 def _go_on(search: _Search, log: NodeLog, is_in: Callable[[str], bool], breaks: float) -> bool:

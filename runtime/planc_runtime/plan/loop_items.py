@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from planc_runtime.plan.comparisons import Range
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.ranges import Range
 from planc_runtime.plan.value_formatting import show
 from planc_runtime.plan.value_range_checks import check_limit, is_lazy
 from planc_vocabulary import limits

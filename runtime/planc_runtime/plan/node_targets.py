@@ -8,9 +8,10 @@ from decimal import Decimal
 from typing import Any
 
 from planc_runtime.plan.ambiguous_names import AMBIGUOUS_NAMES
+from planc_runtime.plan.evaluation_errors import Missing, NotNodes, NotObserved
 from planc_runtime.plan.expr import Binding, Expr, describe, only_expressions, operand, value_of
 from planc_runtime.plan.nodeset import NodeSet, NodeView, union
-from planc_runtime.plan.scope import Missing, NotNodes, NotObserved, Scope
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.value_formatting import show
 from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.limits import share_of

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from planc_runtime.interfaces.node import NodeFiles, NodeLog, Placement
 from planc_runtime.interfaces.sql_row import Row
-from planc_runtime.plan.scope import Missing, NoColumn, NodeDown, NotNodes
+from planc_runtime.plan.evaluation_errors import Missing, NoColumn, NodeDown, NotNodes
 from planc_vocabulary.port_selection import ADDRESS_FIELDS
 
 if TYPE_CHECKING:

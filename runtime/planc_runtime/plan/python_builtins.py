@@ -12,9 +12,9 @@ from typing import Any
 
 from planc_runtime.plan.comparisons import first_position, occurrences, with_type
 from planc_runtime.plan.compound_expr import Call
+from planc_runtime.plan.evaluation_errors import Missing, NodeDown, WrongType
 from planc_runtime.plan.expr import Binding, Expr, describe, operand
 from planc_runtime.plan.nodeset import Each, NodeSet, flat
-from planc_runtime.plan.scope import Missing, NodeDown, WrongType
 from planc_runtime.plan.value_formatting import as_text
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary.decimals import rounded

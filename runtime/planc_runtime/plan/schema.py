@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterator, Mapping
-from decimal import Decimal
-from fractions import Fraction
 from typing import TYPE_CHECKING, Any
 
 from planc_formats.json_schema import BadSchema, Shape, normalize_schema
@@ -13,6 +10,7 @@ from planc_formats.json_schema.normal_form import DEFINED
 from planc_formats.json_schema.openapi_directions import Direction, for_direction
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.exact_json import json_text
+from planc_runtime.plan.json_values import json_value
 from planc_runtime.plan.patterns import schema_pattern
 
 if TYPE_CHECKING:
@@ -71,22 +69,6 @@ class Schema:
         return self._validators[key]
 
 
-def json_value(value: Any) -> Any:
-    """Convert a value to JSON types. Raises ValueError for NaN and infinity."""
-    if isinstance(value, Mapping):
-        return {json_value(str(name)): json_value(each) for name, each in value.items()}
-    if isinstance(value, list | tuple):
-        return [json_value(each) for each in value]
-    if isinstance(value, float) and not math.isfinite(value):
-        raise ValueError(f"{value} is not a valid JSON number")
-    if value is None or isinstance(value, bool | Decimal):
-        return value
-    if isinstance(value, int | float):
-        return int(value) if isinstance(value, int) else float(value)
-    # A lone surrogate cannot be passed to the libraries, and still counts as one character.
-    return str(value).encode("utf-16", "surrogatepass").decode("utf-16", "replace")
-
-
 def of_property(shape: Shape, name: str) -> list[Shape]:
     """Return every subschema that applies to a property."""
     patterns = shape.get("patternProperties", {}).items()
@@ -112,17 +94,3 @@ def identity(value: Any) -> str:
         return f"[{','.join(map(identity, value))}]"
     whole = isinstance(value, float) and value.is_integer()
     return json_text(int(value) if whole else value, default=repr)
-
-
-def divides(step: float, value: float) -> tuple[bool, bool]:
-    """Return whether `value` is a multiple of `step` in decimal, and in floating-point arithmetic.
-
-    Validators use one or the other, and disagree about 0.07 and 0.01, for example.
-    """
-    if not abs(value) < math.inf:
-        return False, False
-    exactly = not Fraction(str(value)) % Fraction(str(step))
-    try:
-        return exactly, (value / step).is_integer() if isinstance(step, float) else not value % step
-    except OverflowError:
-        return exactly, exactly

@@ -17,8 +17,8 @@ from planc_formats.json_schema.normal_form import (
     map_subschemas,
 )
 from planc_runtime.errors import CannotRun
+from planc_runtime.plan.json_values import divides, json_value
 from planc_runtime.plan.patterns import PatternStopped, schema_pattern
-from planc_runtime.plan.schema import divides, json_value
 from planc_runtime.plan.string_format_checks import NOT_STANDARD, has_format
 
 LARGEST_FLOAT32 = 3.4028234663852886e38

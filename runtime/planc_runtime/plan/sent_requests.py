@@ -13,9 +13,10 @@ from planc_runtime.history.operation_kinds import FLOW, kind_of
 from planc_runtime.plan.builtin_functions import reads_cookie
 from planc_runtime.plan.compound_expr import deep_value
 from planc_runtime.plan.entities import Client, Workload
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.nodeset import Requests
 from planc_runtime.plan.requests import NOTHING, Http
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.written_cells import inserted_text
 
 _SENT_FIELDS = {"method": "method", "path": "path", "query": "path", "json": "json", "text": "body"}

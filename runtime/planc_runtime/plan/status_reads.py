@@ -17,12 +17,13 @@ from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.comprehensions import Comprehension
 from planc_runtime.plan.entities import Cluster
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expectations import RunExpectation
 from planc_runtime.plan.expr import Expr, Field, NamedValue, Var, subexpressions
 from planc_runtime.plan.node_targets import ChangedNodes, InRole, NamedNode, OneNode
 from planc_runtime.plan.nodeset import NodeSet, NodeView
 from planc_runtime.plan.requests import Python
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.scope import Scope
 
 
 class StatusRead(NamedTuple):

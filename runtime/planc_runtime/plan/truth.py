@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping, Set
 from typing import Any
 
-from planc_runtime.plan.comparisons import Range, type_name, with_type
+from planc_runtime.plan.comparisons import type_name, with_type
+from planc_runtime.plan.evaluation_errors import Missing, NodeDown, Undecided, WrongType
 from planc_runtime.plan.expr import describe, value_of
 from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.plan.scope import Missing, NodeDown, Scope, Undecided, WrongType
+from planc_runtime.plan.ranges import Range
+from planc_runtime.plan.scope import Scope
 
 QUANTIFIERS = ("all", "any")
 LIST_CONDITIONS = (*QUANTIFIERS, "same")

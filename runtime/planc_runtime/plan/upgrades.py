@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.plan.actions import Action, Fault, Pick, When
+from planc_runtime.plan.amount_formatting import duration
 from planc_runtime.plan.entities import Service
 from planc_runtime.plan.expr import Expr, describe
-from planc_runtime.plan.fault_formatting import duration
 from planc_runtime.plan.location import caller_location
 
 

@@ -16,12 +16,14 @@ from itertools import zip_longest
 from typing import Any
 
 from planc_runtime.interfaces.text_conversion import bytes_text
-from planc_runtime.plan.comparisons import STRICT, NodeTexts, Range
+from planc_runtime.plan.comparisons import STRICT, NodeTexts
 from planc_runtime.plan.compound_expr import Between, Both, Call, Negate
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import Binary, Expr, Field, Var, describe, subexpressions, value_of
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.patterns import python_pattern
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.ranges import Range
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.value_formatting import as_text, show
 from planc_runtime.results.known_secrets import SECRETS
 from planc_vocabulary.phrases import first_few, shorten

@@ -12,9 +12,10 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.plan.actions import Action, Sequence_, Step
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import ErrorExpr, Expr, Field, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation, caller_location
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.status_reads import parts_of
 from planc_runtime.plan.value_range_checks import GrowthCheck
 from planc_runtime.plan.written_cells import WrittenValue

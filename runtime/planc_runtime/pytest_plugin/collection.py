@@ -4,12 +4,9 @@ from __future__ import annotations
 
 import os
 import re
-import sys
 import traceback
 from collections.abc import Generator, Iterable
 from fnmatch import fnmatch
-from hashlib import sha256
-from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path
 from types import FunctionType, ModuleType
 from typing import TYPE_CHECKING, Any
@@ -18,6 +15,7 @@ import pytest
 
 from planc_host.output_folders import is_in_scenario_folder, is_private_folder
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
+from planc_runtime.pytest_plugin.generated_import import import_generated
 from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc
 from planc_runtime.pytest_plugin.scenario_items import (
     DECLARATION,
@@ -120,22 +118,6 @@ class GeneratedModule(pytest.Module):
                 f"`{self.nodeid}` is stale: `{found.source}` no longer has the line "
                 f"`{next(iter(found.unresolved.values()))}`\nhelp: `planc compile` regenerates it"
             )
-
-
-def import_generated(path: Path) -> ModuleType:
-    """Import a generated module, and propagate its exceptions."""
-    digest = sha256(str(path).encode("utf-8", "surrogateescape")).hexdigest()[:12]
-    name = f"planc_generated.{path.stem}_{digest}"
-    spec = spec_from_file_location(name, path)
-    assert spec is not None
-    assert spec.loader is not None
-    module = sys.modules[name] = module_from_spec(spec)
-    try:
-        spec.loader.exec_module(module)
-    except Exception:
-        del sys.modules[name]
-        raise
-    return module
 
 
 @pytest.fixture

@@ -45,7 +45,7 @@ def _modules_in(collector: pytest.Collector) -> list[Path]:
 
 def _scenarios_in(module: Path, plan: PlanInProject) -> dict[str, dict[str, str]]:
     """Return the fields by test name. A module that cannot be imported counts as one scenario."""
-    from planc_runtime.pytest_plugin.collection import import_generated
+    from planc_runtime.pytest_plugin.generated_import import import_generated
 
     with suppress(Exception, pytest.skip.Exception):
         return {

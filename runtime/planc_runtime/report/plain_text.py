@@ -6,10 +6,14 @@ import re
 
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.report.model import WORST_FIRST, RunReport
-from planc_runtime.results.excuse_lines import excuse_lines
 from planc_runtime.results.failure_text import failure_text, failures_of, states_failure
 from planc_runtime.results.manifest import DID_NOT_RUN, omission_totals
-from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import (
+    ExpectationSummary,
+    ScenarioSummary,
+    ScenarioVerdict,
+    excuse_lines,
+)
 from planc_vocabulary.phrases import shorten
 from planc_vocabulary.result_kinds import ResultKind
 

@@ -11,12 +11,12 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.exchange import Exchange, Origin
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import in_plain_words
-from planc_runtime.results.run_remarks import WHOLE_LISTS
 from planc_runtime.results.story import WITHOUT_SERVICE, Story
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.phrases import shorten
 from planc_vocabulary.result_kinds import DIFFERENCES, ResultKind
 
+WHOLE_LISTS = "`-v` and the report have the rest of each list that ends with a count"
 _IN_FULL, LISTED = 3, 6
 """The number of failures that are reported in full, and at all."""
 _QUOTED = 120

@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterable, Sequence
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_vocabulary.phrases import first_few
 
-WHOLE_LISTS = "`-v` and the report have the rest of each list that ends with a count"
 _MAX_PLACES = 4
 _FIGURE = re.compile(r"(?<!\S)\d[\d,.]*")
 

@@ -8,7 +8,7 @@ is replaced. The pytest plug-in then adds what happened around the scenario.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from enum import StrEnum
 from pathlib import Path
 from typing import Any, Literal
@@ -20,7 +20,6 @@ from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.results.excuse_lines import excuse_lines
 from planc_runtime.results.fault_caveats import cut_replies, shortfalls, spared_code
 from planc_runtime.results.json_record import Record, find_record, read_record, write_record
 from planc_runtime.results.story import Story
@@ -531,3 +530,15 @@ class ScenarioSummary(Record):
     def find(cls, folder: Path) -> ScenarioSummary | None:
         """Read the summary in a folder, or return None if there is no readable one."""
         return find_record(folder / FILE_NAME, cls, SUMMARY)
+
+
+def excuse_lines(summary: ScenarioSummary) -> Iterator[str]:
+    """Yield one line for each excuse of a check, however many rounds have used it."""
+    uses: dict[tuple[str, str], list[Excused]] = {}
+    for result in summary.expectations:
+        for each in result.excuses:
+            uses.setdefault((result.line, each.name), []).append(each)
+    for (line, _), (first, *others) in uses.items():
+        more = f" (and likewise in {len(others):,} more of its results)" if others else ""
+        yield f"{line} passed with an excuse: {first.text}{more}"
+    yield from (each.text for each in summary.excuses)

@@ -35,9 +35,10 @@ from planc_runtime.engine.nodes import probe_client
 from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.history import History, Outcome
 from planc_runtime.plan.entities import Operation
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.requests import NOTHING, Http
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.scope import Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
 
 GET = planc.http("GET", "/")

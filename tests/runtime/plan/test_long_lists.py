@@ -13,10 +13,11 @@ import pytest
 from planc_runtime import api as planc
 from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.plan import comparisons, comprehensions
-from planc_runtime.plan.comparisons import Range
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import Expr, let
 from planc_runtime.plan.nodeset import Requests
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.ranges import Range
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.value_formatting import as_text, show
 from planc_runtime.plan.variables import variable
 from planc_vocabulary.decimals import divide, parse_decimal

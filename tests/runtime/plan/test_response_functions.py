@@ -3,7 +3,8 @@
 import pytest
 
 import planc_runtime.api as planc
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.evaluation_errors import Missing
+from planc_runtime.plan.scope import Scope
 
 FIELDS = {
     '<INPUT value="a&amp;b&#x3d;" NAME=t>': "a&b=",

@@ -14,11 +14,13 @@ import pytest
 
 from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.plan import builtin_functions as functions
-from planc_runtime.plan.comparisons import STRICT, NodeTexts, Range
+from planc_runtime.plan.comparisons import STRICT, NodeTexts
 from planc_runtime.plan.compound_expr import between, both, if_else, is_in, negate, or_none
+from planc_runtime.plan.evaluation_errors import Incomparable, Missing
 from planc_runtime.plan.expr import Binary, let, var
 from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.plan.scope import Incomparable, Missing, Scope
+from planc_runtime.plan.ranges import Range
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.status_code_extraction import awaited_statuses
 from planc_runtime.plan.truth import is_true
 from support.running import ran

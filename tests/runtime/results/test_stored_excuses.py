@@ -1,7 +1,6 @@
 """A stored excuse carries its own text, so it needs no row in the table."""
 
-from planc_runtime.results.excuse_lines import excuse_lines
-from planc_runtime.results.summary import ScenarioSummary
+from planc_runtime.results.summary import ScenarioSummary, excuse_lines
 
 
 def test_a_summary_may_name_an_unknown_excuse() -> None:

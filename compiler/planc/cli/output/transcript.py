@@ -13,8 +13,9 @@ from planc.cli.output.verdicts import STYLE, seeds_by_cause, show_failure, show_
 from planc.execution.runner.flake_rates import by_scenario
 from planc.execution.runner.result import RunProgress
 from planc_host.text_sanitizer import sanitize
+from planc_runtime.results.failure_text import WHOLE_LISTS
 from planc_runtime.results.progress_messages import CheckFailed, ScenarioResult
-from planc_runtime.results.run_remarks import WHOLE_LISTS, notable_remarks, once_each
+from planc_runtime.results.run_remarks import notable_remarks, once_each
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.output_terms import explain_terms
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
+from contextvars import ContextVar
 from dataclasses import dataclass, replace
 
 from planc_runtime.clients import spec as clients
 from planc_runtime.clients.http_request import HttpRequest
-from planc_runtime.engine.calls.target_node_resolver import CLAUSES
 from planc_runtime.engine.nodes.template_rendering import number, render_headers
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.scope import Scope
@@ -51,6 +51,10 @@ class CallClauses:
         replaced = {name.lower() for name, _ in self.headers}
         kept = {name: value for name, value in headers.items() if name.lower() not in replaced}
         return kept | dict(self.headers)
+
+
+CLAUSES: ContextVar[CallClauses | None] = ContextVar("planc_clauses", default=None)
+"""Set while a `call` or an `exec` with a `timeout` or a `header` runs, also for a flow's calls."""
 
 
 @contextmanager

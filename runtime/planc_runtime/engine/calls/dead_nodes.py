@@ -20,9 +20,9 @@ from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.compound_expr import Both, Either
 from planc_runtime.plan.entities import Cluster
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import Expr, NamedValue, Probe, value_of
 from planc_runtime.plan.node_targets import AsNodes, NodeGroup, OneNode, nodes_in
-from planc_runtime.plan.scope import Missing
 
 
 @dataclass(frozen=True, slots=True)

@@ -30,14 +30,10 @@ from planc_runtime.clients.spec import Command, OperationSpec
 from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.clients.tcp_connection import host_port
 from planc_runtime.clients.tls.errors import failure_text
+from planc_runtime.engine.calls.call_clauses import CLAUSES
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.calls.default_cluster import DefaultCluster
-from planc_runtime.engine.calls.target_node_resolver import (
-    CLAUSES,
-    DEFAULT_NODES,
-    FAILOVER,
-    wait_for_nodes,
-)
+from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES, FAILOVER, wait_for_nodes
 from planc_runtime.engine.clients.call_recording import log_call, record_call, track_call
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys, is_not_found

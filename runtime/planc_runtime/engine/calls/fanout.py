@@ -15,10 +15,10 @@ from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, check_counts
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.compound_expr import Text
+from planc_runtime.plan.evaluation_errors import Missing, WrongItems
 from planc_runtime.plan.expr import NamedValue, cell_texts_of, describe, evaluate, value_of
 from planc_runtime.plan.node_targets import nodes_in, with_port
 from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.plan.scope import Missing, WrongItems
 from planc_runtime.plan.written_cells import with_texts
 from planc_vocabulary.port_selection import having_port
 

@@ -16,9 +16,9 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import THROTTLED_STATUSES, ReplyClass
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.compound_expr import deep_value
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.requests import NOTHING
-from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.undecodable_body import Undecodable
 from planc_vocabulary.additions import Added
 from planc_vocabulary.protocols import get_protocol

@@ -13,18 +13,15 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, resolve_nodes
 from planc_runtime.plan.call_conditions import CallCondition
-from planc_runtime.plan.scope import Missing, WrongItems
+from planc_runtime.plan.evaluation_errors import Missing, WrongItems
 
 if TYPE_CHECKING:
-    from planc_runtime.engine.calls.call_clauses import CallClauses
     from planc_runtime.engine.calls.wait_failover import WaitFailover
 
 DEFAULT_NODES: ContextVar[Sequence[ClusterNode]] = ContextVar("planc_home", default=())
 """The default targets of calls while the `after ready` steps of these nodes run."""
 FAILOVER: ContextVar[WaitFailover | None] = ContextVar("planc_failover", default=None)
 """Set while a wait repeats a call."""
-CLAUSES: ContextVar[CallClauses | None] = ContextVar("planc_clauses", default=None)
-"""Set while a `call` or an `exec` with a `timeout` or a `header` runs, also for a flow's calls."""
 
 
 @contextmanager

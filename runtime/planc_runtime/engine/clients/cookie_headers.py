@@ -12,7 +12,8 @@ from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.engine.nodes.template_rendering import render_headers
 from planc_runtime.plan.builtin_functions import reads_cookie
 from planc_runtime.plan.entities import Client
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.evaluation_errors import Missing
+from planc_runtime.plan.scope import Scope
 
 
 def with_cookie_headers(

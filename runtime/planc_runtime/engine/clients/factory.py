@@ -39,7 +39,7 @@ from planc_runtime.interfaces.node import command_of, environment_of
 from planc_runtime.plan.builtin_functions import reads_cookie, uses_tls
 from planc_runtime.plan.compiled_expr import compile_expr, compile_unguarded
 from planc_runtime.plan.compound_expr import Text
-from planc_runtime.plan.entities import Client, Operation, Service
+from planc_runtime.plan.entities import Client, Operation, Service, Token
 from planc_runtime.plan.excerpts import excerpt
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.flows import Flow
@@ -58,12 +58,14 @@ from planc_runtime.plan.requests import (
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.status_code_extraction import statuses_in
 from planc_runtime.plan.written_cells import inserted_value
-from planc_vocabulary.port_selection import having_port, port_number
+from planc_vocabulary.port_selection import declares, having_port, port_number
+lazy from planc_runtime.clients.shared_login import SharedLogin
+lazy from planc_runtime.clients.shared_login_transport import LoginUse
+lazy from planc_runtime.engine.clients.sent_operations import is_read
 
 if TYPE_CHECKING:
     from planc_runtime.clients.hang_ups import HangUps
     from planc_runtime.clients.http_auth import Login
-    from planc_runtime.clients.shared_login import SharedLogin
     from planc_runtime.engine.clients.earlier_data import EarlierData
 
 _REFUSAL_WAIT = 0.25
@@ -186,9 +188,8 @@ class ClientFactory:
             return program_transport(client, self.context.scope(), self.config, self.topology.world)
         if client.token is not None and client.token.once:
             from planc_runtime.clients.shared_login_transport import SharedLoginTransport
-            from planc_runtime.engine.clients.shared_login_binding import login_use
 
-            return partial(SharedLoginTransport, use=login_use(self, client, client.token, host))
+            return partial(SharedLoginTransport, use=self._shared_login(client, client.token, host))
         if client.token is not None:
             from planc_runtime.clients.http_auth import TokenAuthTransport
 
@@ -201,6 +202,43 @@ class ClientFactory:
 
             return partial(RedisTransport, cluster=True)
         return None
+
+    def _shared_login(self, client: Client, token: Token, host: str | None) -> LoginUse:
+        """Bind a client to its login. `host` is the origin of a `call`."""
+        context, record = self.context, self.second_logins
+        arguments = tuple(plain(each, context.scope()) for each in token.arguments)
+        key = token.client, token.operation, repr(arguments)
+        if key not in self.shared_logins:
+            spec, rng = self.client_spec(token.client), context.rng("login", token.client.name)
+            self.shared_logins[key] = SharedLogin(
+                spec, token.operation, arguments, context.now, rng
+            )
+
+        def headers(value: Any) -> dict[str, str]:
+            given = render_headers(fixed_headers(client), context.scope().with_names(token=value))
+            is_bearer = token.bearer and isinstance(value, str)
+            return {"Authorization": f"Bearer {value}", **given} if is_bearer else given
+
+        return LoginUse(
+            self.shared_logins[key],
+            headers,
+            frozenset(name for name in client.operations if is_read(client, name)),
+            partial(self._login_endpoints, client, token.client),
+            is_step=host is not None,
+            may_be_lost=record.may_be_lost,
+            on_used=partial(record.record_login, client, host),
+            on_rejected=partial(record.record_rejection, client),
+        )
+
+    def _login_endpoints(self, client: Client, login: Client) -> list[Endpoint]:
+        """Return the nodes of a login client that names another port than its user."""
+        if login.port is None or login.port == client.port:
+            return []
+        nodes = [
+            each for each in self.topology.nodes() if declares(each.placement.ports, login.port)
+        ]
+        first = [each for each in nodes if each.cluster == nodes[0].cluster]
+        return self.entrances(login, first) if first else []
 
     def _login(self, client: Client, host: str | None) -> Login:
         """Bind the call that obtains a client's token."""

@@ -31,9 +31,9 @@ from planc_runtime.clients.spec import (
 from planc_runtime.engine.clients.flow_remainder import checkpoints_of
 from planc_runtime.faults.target_resolver import drawn
 from planc_runtime.plan.cell_texts import CELL_TEXTS, with_argument_texts
-from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.compiled_expr import compile_expr
 from planc_runtime.plan.entities import Client
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import Expr, Var, cell_texts_of, describe, subexpressions, value_of
 from planc_runtime.plan.flows import (
     POLL_INTERVAL,
@@ -52,7 +52,8 @@ from planc_runtime.plan.flows import (
     FlowWithin,
 )
 from planc_runtime.plan.loop_items import loop_items
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.ranges import Range
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.status_code_extraction import awaited_statuses
 from planc_runtime.plan.truth import is_true
 from planc_vocabulary.protocols import get_protocol

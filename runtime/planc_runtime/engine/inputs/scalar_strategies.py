@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 
 from planc_formats.json_schema import Shape
 from planc_formats.json_schema.normal_form import FLOAT32
-from planc_runtime.plan.schema import divides
+from planc_runtime.plan.json_values import divides
 from planc_runtime.plan.schema_validator import LARGEST_FLOAT32
 
 Values = st.SearchStrategy[Any]

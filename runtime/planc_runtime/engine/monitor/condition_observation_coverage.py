@@ -11,10 +11,11 @@ from planc_runtime.engine.state.node_observation_history import Observations, Vi
 from planc_runtime.plan.builtin_functions import CountBy
 from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.entities import Cluster
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import Binary, Expr, Field, NamedValue, subexpressions, value_of
 from planc_runtime.plan.node_targets import InRole, NamedNode, OneNode, nodes_in
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.scope import Scope
 
 
 def visible_times(

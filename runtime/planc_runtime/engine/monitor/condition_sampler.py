@@ -18,6 +18,16 @@ from planc_runtime.plan.call_conditions import CallCondition, CallOutcome
 from planc_runtime.plan.call_results import quotes_in
 from planc_runtime.plan.compound_expr import Both, Call, Either, Negate
 from planc_runtime.plan.entities import Cluster
+from planc_runtime.plan.evaluation_errors import (
+    Incomparable,
+    Missing,
+    NodeDown,
+    NotObserved,
+    StatusUnavailable,
+    Undecided,
+    WrongItems,
+    WrongType,
+)
 from planc_runtime.plan.expr import (
     AsyncExpr,
     Binary,
@@ -31,17 +41,7 @@ from planc_runtime.plan.expr import (
 )
 from planc_runtime.plan.node_targets import AsNodes, FilteredNodes, InRole, Leader, OneNode
 from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.plan.scope import (
-    Incomparable,
-    Missing,
-    NodeDown,
-    NotObserved,
-    Scope,
-    StatusUnavailable,
-    Undecided,
-    WrongItems,
-    WrongType,
-)
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.truth import describe_left_out, is_true
 from planc_runtime.plan.value_formatting import show
 

@@ -16,8 +16,8 @@ from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.reply_class import in_plain_words
 from planc_runtime.plan.actions import Fault
+from planc_runtime.plan.evaluation_errors import Missing, NotObserved
 from planc_runtime.plan.expr import Qualified, Refuted
-from planc_runtime.plan.scope import Missing, NotObserved
 from planc_runtime.results.summary import Reason
 from planc_vocabulary.faults import DAMAGING, FREEZING, HEALED_BY_START
 from planc_vocabulary.operation_verbs import READING_VERBS

@@ -41,8 +41,9 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.history.scraped_metric import ScrapedMetric
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.plan.actions import Fault
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.requests import Command, Http, Python
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.undecodable_body import Undecodable
 from planc_vocabulary.additions import Added
 from planc_vocabulary.faults import CRASHES, FREEZING, HEALED_BY_START, VERSION_CHANGES

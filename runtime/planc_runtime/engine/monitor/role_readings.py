@@ -14,8 +14,9 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.plan.entities import Service
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import Expr, describe
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.value_diff import evidence_lines
 
 

@@ -24,7 +24,7 @@ from planc_runtime.engine.probes.status import StatusProbe
 from planc_runtime.engine.state.node_observation_history import Observations, Visibility
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.interfaces.backend import World
-from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.status_reads import StatusRead
 
 SIMULATED_PERIOD = 0.05

@@ -43,9 +43,10 @@ from planc_runtime.interfaces.node import (
 )
 from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port, url_of, uses_tls
 from planc_runtime.plan.entities import Cluster, Service
+from planc_runtime.plan.evaluation_errors import Missing, NodeDown, StatusUnavailable
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.requests import Http
-from planc_runtime.plan.scope import Missing, NodeDown, Scope, StatusUnavailable
+from planc_runtime.plan.scope import Scope
 from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.port_selection import port_number, url_scheme
 

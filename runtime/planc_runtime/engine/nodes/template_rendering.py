@@ -11,10 +11,10 @@ from typing import Any
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.builtin_functions import Peers
 from planc_runtime.plan.command_arguments import EachArgument
-from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.compound_expr import Text, deep_value, distinct_names
 from planc_runtime.plan.expectations import settled
 from planc_runtime.plan.expr import describe, value_of
+from planc_runtime.plan.ranges import Range
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.written_cells import inserted_text
 

@@ -14,10 +14,11 @@ from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.plan.compiled_expr import compile_unguarded
 from planc_runtime.plan.entities import Service
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import Var, value_of
 from planc_runtime.plan.free_names import free_names
 from planc_runtime.plan.requests import Http
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.scope import Scope
 
 UNUSUAL: Any = object()
 _JSON = frozenset({"json"})

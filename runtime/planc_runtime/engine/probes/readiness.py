@@ -34,6 +34,7 @@ from planc_runtime.interfaces.images import HasImageReadiness, ImageProgress
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port
 from planc_runtime.plan.entities import Ready
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.excerpts import long_excerpt
 from planc_runtime.plan.expr import Var, describe, subexpressions, value_of
 from planc_runtime.plan.patterns import python_pattern
@@ -46,7 +47,7 @@ from planc_runtime.plan.requests import (
     Python,
     TcpOpen,
 )
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.scope import Scope
 from planc_vocabulary.additions import Added
 from planc_vocabulary.grpc_statuses import HEALTH_CHECK
 

@@ -23,10 +23,11 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.entities import Service
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import Var, describe, subexpressions, value_of
 from planc_runtime.plan.free_names import free_names
 from planc_runtime.plan.requests import Command, Http, ProtocolRequest, Python
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.undecodable_body import Undecodable
 from planc_vocabulary.additions import Added
 

@@ -18,10 +18,10 @@ from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.interfaces.exchange import examples_in
 from planc_runtime.plan.actions import Action
 from planc_runtime.plan.entities import Cluster
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import NamedValue
 from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.scope import Missing
 from planc_runtime.results.failure_text import exchange_rows
 
 AFTER_READY_TIMEOUT = 600.0

@@ -16,7 +16,8 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.planted_bug_selection import parameters, planted
 from planc_runtime.interfaces.targets import POD_VARIABLES, ClusterTarget, Release
 from planc_runtime.plan.entities import Cluster
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.evaluation_errors import Missing
+from planc_runtime.plan.scope import Scope
 
 
 def render_target(

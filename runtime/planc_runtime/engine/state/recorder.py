@@ -25,8 +25,8 @@ from planc_runtime.engine.state.notifier import Notifier
 from planc_runtime.engine.state.run_notes import UNMEASURED, Accounts, Description, RunNotes
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.history.verdict import Concern, Result, Verdict
+from planc_runtime.plan.evaluation_errors import Undecided
 from planc_runtime.plan.location import MarkedLocation, SourceLocation
-from planc_runtime.plan.scope import Undecided
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import (
     NO_UNEXPECTED_EXIT,

@@ -17,10 +17,10 @@ from planc_runtime.errors import Aborted, Inconclusive, PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults, uninterruptible
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expectations import Measure, has_measure
 from planc_runtime.plan.expr import Binary, describe, value_of
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.scope import Missing
 
 if TYPE_CHECKING:
     from planc_runtime.engine.watches.measure_values import MeasureValues

@@ -27,9 +27,9 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.text_conversion import scalar_text
 from planc_runtime.interfaces.unit_formatting import show_literal
-from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.expr import Expr, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation, marked
+from planc_runtime.plan.ranges import Range
 from planc_runtime.results.summary import ExpectationSummary, Reason, known_bugs_of
 from planc_vocabulary.result_kinds import ResultKind
 

@@ -39,6 +39,7 @@ from planc_runtime.history.windows import Window
 from planc_runtime.plan.compound_expr import Both, Either, Negate
 from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_runtime.plan.entities import Client, Workload
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expectations import (
     LINE_WINDOW,
     AcknowledgedWrites,
@@ -55,7 +56,6 @@ from planc_runtime.plan.expectations import (
 )
 from planc_runtime.plan.expr import Binary, NamedValue, describe, subexpressions
 from planc_runtime.plan.library_loader import declared
-from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.variables import Variable
 from planc_vocabulary.implied_checks import OF_LOCKS
 

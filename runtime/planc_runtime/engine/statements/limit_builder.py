@@ -11,10 +11,10 @@ from planc_runtime.engine.statements.expectation_kinds import MIRRORED
 from planc_runtime.engine.watches.measure_values import MeasureValues, quantity_of
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.ambiguous_names import stable_text
-from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.estimates import Estimate, is_number
 from planc_runtime.plan.expectations import LINE_WINDOW, Measure, Near, NotSlower, has_measure
 from planc_runtime.plan.expr import Binary, describe, evaluate
+from planc_runtime.plan.ranges import Range
 from planc_runtime.plan.scope import Scope
 from planc_vocabulary.decimals import add, multiply, subtract
 from planc_vocabulary.measures import OPPOSITE_SYMBOLS

@@ -35,8 +35,8 @@ from planc_runtime.faults.interfaces import Upgrades
 from planc_runtime.faults.statement_completion_tracker import SLACK, Entry
 from planc_runtime.plan.actions import Action, At, Fault
 from planc_runtime.plan.entities import Suite, Workload
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.location import MarkedLocation, SourceLocation, caller_location, marked
-from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.workloads import LoadStats

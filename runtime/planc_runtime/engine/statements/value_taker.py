@@ -15,6 +15,7 @@ from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, check_counts
 from planc_runtime.interfaces.exchange import RequestFailed
 from planc_runtime.plan.call_results import MultiNodeResult, quotes_in
 from planc_runtime.plan.cell_texts import texts_at
+from planc_runtime.plan.evaluation_errors import Missing, Undecided, WrongItems, WrongType
 from planc_runtime.plan.expr import (
     ErrorExpr,
     Expr,
@@ -29,7 +30,7 @@ from planc_runtime.plan.expr import (
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.node_targets import AnyOf, InRole, NodeGroup, OneNode
 from planc_runtime.plan.nodeset import NodeSet, NodeView
-from planc_runtime.plan.scope import Missing, Scope, Undecided, WrongItems, WrongType
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.variables import Argument, Variable
 from planc_runtime.plan.written_cells import with_texts
 

@@ -33,9 +33,9 @@ from planc_runtime.errors import (
 )
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.exchange import NeverWorked, QuotingError, examples_in
+from planc_runtime.plan.evaluation_errors import Missing, WrongItems, WrongType
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.plan.scope import Missing, WrongItems, WrongType
 from planc_runtime.plan.sourcemap import PlanLine, end_of_loop, locate, module_map, statements_after
 from planc_runtime.results.summary import (
     WITHIN_BUDGET,

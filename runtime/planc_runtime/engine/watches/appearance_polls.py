@@ -30,7 +30,7 @@ from planc_runtime.engine.watches.cross_service_values import (
 )
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.cross_service import Appears
-from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.evaluation_errors import Missing
 
 _ATTEMPTS = 3
 """The number of attempts of the query after the deadline."""

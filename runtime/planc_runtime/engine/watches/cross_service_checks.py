@@ -68,9 +68,9 @@ from planc_runtime.interfaces.reply_class import REFUSED
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.compound_expr import deep_value
 from planc_runtime.plan.cross_service import Agrees, Appears, Operations
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_formatting import show
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits

@@ -23,10 +23,10 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
 from planc_runtime.plan.comparisons import with_type
 from planc_runtime.plan.compound_expr import Call
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expectations import NoLogLine, Reached, placed
 from planc_runtime.plan.expr import subexpressions, value_of
 from planc_runtime.plan.node_targets import nodes_in
-from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_formatting import as_text
 from planc_runtime.plan.written_cells import inserted_value
 

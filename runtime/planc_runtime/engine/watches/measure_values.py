@@ -31,9 +31,10 @@ from planc_runtime.engine.watches.recent_measures import INTERVAL, WINDOW, Recen
 from planc_runtime.history.verdict import Result
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.estimates import Estimate
+from planc_runtime.plan.evaluation_errors import Incomparable, Missing, Undecided
 from planc_runtime.plan.expectations import LINE_WINDOW, Measure, placed
 from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.scope import Incomparable, Missing, Scope, Undecided
+from planc_runtime.plan.scope import Scope
 from planc_vocabulary.measures import MEASURES_BY_LABEL, OPPOSITE_SYMBOLS
 from planc_vocabulary.scenario_runs import Run
 

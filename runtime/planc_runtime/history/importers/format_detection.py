@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from planc_runtime.history.importers.edn import forms
-from planc_runtime.history.importers.event_pairing import TYPES, Event, name_of
+from planc_runtime.history.importers.event_pairing import TYPES
+from planc_runtime.history.importers.events import Event, name_of
 from planc_runtime.interfaces.exact_json import DECODER
 
 _LOG_LINE = re.compile(

@@ -16,7 +16,7 @@ from planc_runtime.history.importers.edn import EdnSet, text_of
 from planc_vocabulary.operation_verbs import VERBS, canonical_verb
 
 if TYPE_CHECKING:
-    from planc_runtime.history.importers.event_pairing import Event
+    from planc_runtime.history.importers.events import Event
 
 _RETURNING_VERBS = frozenset(
     {"read", "dequeue", "pop", "acquire", "release", "read_all", "watch", "drain"}

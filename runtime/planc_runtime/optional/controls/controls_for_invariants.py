@@ -16,10 +16,10 @@ from planc_runtime.optional.controls.run_interface import Run
 from planc_runtime.plan.builtin_functions import CountBy
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.compound_expr import Call
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import AsyncExpr, Expr, Field, Probe, subexpressions, value_of
 from planc_runtime.plan.node_targets import FilteredNodes, InRole
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.scope import Missing
 from planc_vocabulary.controls.argument_parser import ControlSettings
 from planc_vocabulary.controls.controls_by_property import INVARIANT_CONTROLS
 

@@ -23,6 +23,7 @@ from planc_runtime.optional.controls.detection_requirement_types import (
 from planc_runtime.optional.controls.run_interface import Run, injected_faults
 from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expectations import (
     AcknowledgedWrites,
     HistoryIs,
@@ -36,7 +37,6 @@ from planc_runtime.plan.expectations import (
     placed,
 )
 from planc_runtime.plan.expr import Binary, subexpressions, value_of
-from planc_runtime.plan.scope import Missing
 from planc_vocabulary.controls.argument_parser import ControlSettings
 from planc_vocabulary.controls.catalog import ACCUMULATING, CONTROLS
 from planc_vocabulary.controls.conditions import CONDITIONS, RESTART

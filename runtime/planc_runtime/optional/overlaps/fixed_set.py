@@ -15,8 +15,8 @@ from planc_runtime.optional.overlaps.changes import parts_of
 from planc_runtime.optional.overlaps.division import Batch, BatchResult, Results
 from planc_runtime.optional.overlaps.incidents import Precedent
 from planc_runtime.optional.overlaps.search import Search
-from planc_runtime.optional.overlaps.trial_list import NOT_NEEDED, ListedTrial, listed
-from planc_runtime.optional.overlaps.trials import Alarm, Rank, Round, Subject
+from planc_runtime.optional.overlaps.trial_list import NOT_NEEDED, listed
+from planc_runtime.optional.overlaps.trials import Alarm, ListedTrial, Rank, Round, Subject
 
 _FURTHER_TRIALS = 24
 """The size of the round `FURTHER`. Unlike a time, it is the same on every host."""

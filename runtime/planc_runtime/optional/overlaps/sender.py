@@ -26,10 +26,10 @@ from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.cell_texts import with_argument_texts
 from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.entities import Client
+from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.expr import cell_texts_of, describe, evaluate
 from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.requests import Http, Query
-from planc_runtime.plan.scope import Missing
 from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
 

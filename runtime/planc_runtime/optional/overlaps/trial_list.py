@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
+from planc_runtime.optional.overlaps.trials import ListedTrial
 from planc_vocabulary.overlaps import Incident
 
 if TYPE_CHECKING:
@@ -19,12 +20,6 @@ EXCUSED = "excused"
 REPEATED = "repeated"
 """It has met an unknown timer, so that only its repetition is judged."""
 UNCONFIRMED = "went wrong, and could not be repeated"
-
-
-class ListedTrial(NamedTuple):
-    calls: str
-    schedule: str
-    result: str
 
 
 def listed(subject: Subject, trial: Trial, result: str) -> ListedTrial:

@@ -17,7 +17,6 @@ from planc_runtime.optional.overlaps.points import Point, Tier
 from planc_runtime.optional.overlaps.runs import Run
 from planc_runtime.optional.overlaps.sql_traces import without_literals
 from planc_runtime.optional.overlaps.stages import Entry
-from planc_runtime.optional.overlaps.trial_list import ListedTrial
 from planc_runtime.optional.overlaps.views import Telltale
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.expr import describe
@@ -284,6 +283,12 @@ class Excusal(NamedTuple):
     excuse: Excuse
     call: str
     tables: Sequence[str]
+
+
+class ListedTrial(NamedTuple):
+    calls: str
+    schedule: str
+    result: str
 
 
 @dataclass(slots=True)

@@ -7,9 +7,13 @@ from typing import NamedTuple
 
 from planc.execution.runner.violation_classification import SAFETY
 from planc.optional.hunt.findings.standing import Standing
-from planc_runtime.results.excuse_lines import excuse_lines
 from planc_runtime.results.failure_text import evidence_rows, row_lines
-from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import (
+    ExpectationSummary,
+    ScenarioSummary,
+    ScenarioVerdict,
+    excuse_lines,
+)
 from planc_vocabulary.phrases import plural
 
 NO_TIME = "the scenario did not fit into the hunt; allow more time with `--for`"
