@@ -27,7 +27,7 @@ from planc_runtime.optional.linux.netns.probe_socket import DISCARD_PORT
 from planc_vocabulary.phrases import plural
 
 if TYPE_CHECKING:
-    from planc_runtime.optional.linux.netns.network import NetnsNetwork
+    from planc_runtime.optional.linux.netns.link_control import LinkControl
 
 PROBE_TIMEOUT = 5.0
 """Seconds within which a probe must be dropped or arrive. It normally takes microseconds, but the
@@ -45,7 +45,7 @@ def sample(pairs: Iterable[Pair]) -> list[Pair]:
 
 
 async def verify(
-    network: NetnsNetwork, pairs: Pairs, rule: LinkRule, injected: Evidence
+    network: LinkControl, pairs: Pairs, rule: LinkRule, injected: Evidence
 ) -> Evidence:
     """Verify that a rule was applied. `injected` is the evidence from the injection itself."""
     proofs = [injected] if rule.reset or rule.retransmit is not None else []
@@ -58,7 +58,7 @@ async def verify(
     return combine_evidence(proofs or [injected])
 
 
-async def _verify_drops(network: NetnsNetwork, pairs: Pairs) -> Evidence:
+async def _verify_drops(network: LinkControl, pairs: Pairs) -> Evidence:
     before = counts(network, "cut")
     probed = sample(pairs)
     for source, target in probed:
@@ -67,7 +67,7 @@ async def _verify_drops(network: NetnsNetwork, pairs: Pairs) -> Evidence:
     return link_evidence("packets are dropped", f"{len(probed)} probes dropped", pairs, missing)
 
 
-async def _verify_refusals(network: NetnsNetwork, pairs: Pairs) -> Evidence:
+async def _verify_refusals(network: LinkControl, pairs: Pairs) -> Evidence:
     before = counts(network, "refuse")
     testable = [pair for pair in pairs if network.rules.of(pair) == LinkRule(refuse=True)]
     probed_pairs = sample(testable)
@@ -86,9 +86,7 @@ async def _verify_refusals(network: NetnsNetwork, pairs: Pairs) -> Evidence:
     )
 
 
-def _connection_attempts(
-    network: NetnsNetwork, source: str, target: str
-) -> Iterator[socket.socket]:
+def _connection_attempts(network: LinkControl, source: str, target: str) -> Iterator[socket.socket]:
     """Start one connection attempt for each IP version that both hosts have."""
     for address in (network.address(target), network.address6(target)):
         if address is not None:
@@ -100,7 +98,7 @@ def _connection_attempts(
             yield attempt
 
 
-async def _verify_impairment(network: NetnsNetwork, pairs: Pairs) -> Evidence:
+async def _verify_impairment(network: LinkControl, pairs: Pairs) -> Evidence:
     """Verify that probes pass through the switch and are delayed enough."""
     rules = {pair: rule for pair in sample(pairs) if not (rule := network.rules.of(pair)).cut}
     before = {pair: state.get("probes", 0) for pair, state in switch_counts(network).items()}
@@ -123,12 +121,12 @@ async def _verify_impairment(network: NetnsNetwork, pairs: Pairs) -> Evidence:
     )
 
 
-async def _timed(network: NetnsNetwork, pair: Pair, rule: LinkRule) -> float | None:
+async def _timed(network: LinkControl, pair: Pair, rule: LinkRule) -> float | None:
     return await network.prober.probe(*pair, within=rule.delay + rule.jitter + PROBE_TIMEOUT)
 
 
 async def _until_counted(
-    network: NetnsNetwork,
+    network: LinkControl,
     what: str,
     before: Counter[Pair],
     pairs: Collection[Pair],
@@ -149,11 +147,11 @@ async def _until_counted(
 # --- counters and messages ---
 
 
-def counts(network: NetnsNetwork, what: str) -> Counter[Pair]:
+def counts(network: LinkControl, what: str) -> Counter[Pair]:
     return Counter({(a, b): count for a, b, count in network.rpc.request("counts", what=what)})
 
 
-def switch_counts(network: NetnsNetwork) -> dict[Pair, dict[str, int]]:
+def switch_counts(network: LinkControl) -> dict[Pair, dict[str, int]]:
     return {(a, b): state for a, b, state in network.rpc.request("shaped")}
 
 

@@ -40,12 +40,12 @@ from planc_runtime.optional.linux.netns.link_rule_merging import shape_of
 from planc_runtime.optional.linux.netns.rpc_client import NetnsError
 
 if TYPE_CHECKING:
-    from planc_runtime.optional.linux.netns.network import NetnsNetwork
+    from planc_runtime.optional.linux.netns.link_control import LinkControl
 
 Changes = dict[Pair, tuple[LinkRule, LinkRule]]
 
 
-async def impair(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> LinkFaultHandle:
+async def impair(network: LinkControl, pairs: Pairs, rule: LinkRule) -> LinkFaultHandle:
     """Apply a rule to links. It is active on return and is verified in the background."""
     if not pairs:
         return inactive_handle(skipped("there is no link between these hosts"))
@@ -79,7 +79,7 @@ async def impair(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> LinkFau
     return LinkFaultHandle(injected, remove, verify_healed, verify(network, pairs, rule, injected))
 
 
-async def hide_names(network: NetnsNetwork, node: str) -> LinkFaultHandle:
+async def hide_names(network: LinkControl, node: str) -> LinkFaultHandle:
     """Remove all names except its own from a node's hosts file."""
     name_count = network.rpc.request("hide_names", name=node, hidden=True)
 
@@ -96,7 +96,7 @@ async def hide_names(network: NetnsNetwork, node: str) -> LinkFaultHandle:
     )
 
 
-def _apply(network: NetnsNetwork, changes: Changes) -> None:
+def _apply(network: LinkControl, changes: Changes) -> None:
     """Send only the changed rules to the netns server."""
     for op in ("lets_connect", "cut", "refuse"):
         add = [pair for pair, (old, new) in changes.items() if getattr(new, op) > getattr(old, op)]
@@ -114,7 +114,7 @@ def _apply(network: NetnsNetwork, changes: Changes) -> None:
         network.rpc.request("shape", rules=shapes, seed=network.seed)
 
 
-def _apply_once(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> tuple[Evidence, int]:
+def _apply_once(network: LinkControl, pairs: Pairs, rule: LinkRule) -> tuple[Evidence, int]:
     """Apply the one-time parts of a rule. Return the evidence and the number of reset endpoints."""
     injected, ends = [], 0
     if rule.reset:
@@ -133,7 +133,7 @@ def _apply_once(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> tuple[Ev
     return combine_evidence(injected), ends
 
 
-def _limit_backoff(network: NetnsNetwork, pairs: Pairs, seconds: float) -> Evidence:
+def _limit_backoff(network: LinkControl, pairs: Pairs, seconds: float) -> Evidence:
     """Limit TCP's retransmission timeout on every source host. It affects only new sockets."""
     hosts = sorted({source for source, _ in pairs})
     applied = network.rpc.request("backoff", names=hosts, seconds=seconds)
@@ -145,7 +145,7 @@ def _limit_backoff(network: NetnsNetwork, pairs: Pairs, seconds: float) -> Evide
 
 
 async def _verify_healed(
-    network: NetnsNetwork, pairs: Pairs, affected: Counter[str], changes: Changes
+    network: LinkControl, pairs: Pairs, affected: Counter[str], changes: Changes
 ) -> Evidence:
     healthy_pairs = sample(pair for pair, (_, current) in changes.items() if current == LinkRule())
     arrivals = await asyncio.gather(
@@ -162,7 +162,7 @@ async def _verify_healed(
     return link_evidence("healed", proof, pairs, lost, **affected)
 
 
-def _packet_counts(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> Counter[str]:
+def _packet_counts(network: LinkControl, pairs: Pairs, rule: LinkRule) -> Counter[str]:
     """Return the packet counters of the kernel and the switch for these links."""
     affected: Counter[str] = Counter()
     probe_counts = {"cut": network.prober.sent, "refuse": network.prober.attempts}

@@ -32,13 +32,13 @@ from planc_runtime.optional.linux.netns.probe_socket import DISCARD_PORT
 from planc_runtime.optional.linux.netns.rpc_client import NetnsError
 
 if TYPE_CHECKING:
-    from planc_runtime.optional.linux.netns.network import NetnsNetwork
+    from planc_runtime.optional.linux.netns.link_control import LinkControl
 
 FAULT_NUMBERS = itertools.count(1)
 
 
 def impair_port(
-    network: NetnsNetwork, pairs: Pairs, rule: LinkRule, ports: Ports
+    network: LinkControl, pairs: Pairs, rule: LinkRule, ports: Ports
 ) -> LinkFaultHandle:
     """Apply a rule to a port. It is active on return and is verified in the background."""
     if not pairs:
@@ -52,7 +52,7 @@ def impair_port(
 
 
 class _PortFault:
-    def __init__(self, network: NetnsNetwork, pairs: Pairs, rule: LinkRule, ports: Ports) -> None:
+    def __init__(self, network: LinkControl, pairs: Pairs, rule: LinkRule, ports: Ports) -> None:
         self._network = network
         self._rpc = network.rpc
         self._rule = rule

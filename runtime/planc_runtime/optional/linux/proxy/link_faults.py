@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
+from collections.abc import Mapping
 from dataclasses import asdict, replace
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.errors import NotSupported
@@ -25,10 +26,9 @@ from planc_runtime.optional.linux.netns.fault_verification import (
     sample,
 )
 from planc_runtime.optional.linux.netns.link_fault_handle import LinkFaultHandle, inactive_handle
-from planc_runtime.optional.linux.netns.rpc_client import NetnsError
-
-if TYPE_CHECKING:
-    from planc_runtime.optional.linux.proxy.network import RedirectNetwork
+from planc_runtime.optional.linux.netns.link_rule_merging import ActiveLinkRules
+from planc_runtime.optional.linux.netns.rpc_client import NetnsClient, NetnsError
+from planc_runtime.optional.linux.proxy.link_prober import Prober
 
 _PROBE_TIMEOUT = 5.0
 """Seconds within which a probe must arrive, in addition to the delay of its link."""
@@ -38,7 +38,18 @@ _STREAM_FIELDS = ("cut", "lets_connect", "refuse", "delay", "jitter", "rate")
 Changes = dict[Pair, tuple[LinkRule, LinkRule]]
 
 
-async def impair(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> LinkFaultHandle:
+class ProxyControl(Protocol):
+    """What a link fault needs of the proxy's network."""
+
+    missing: Mapping[str, str]
+    rpc: NetnsClient
+    rules: ActiveLinkRules
+    prober: Prober
+
+    def number(self, name: str) -> int: ...
+
+
+async def impair(network: ProxyControl, pairs: Pairs, rule: LinkRule) -> LinkFaultHandle:
     """Apply a rule to links. It is active on return and is verified in the background.
 
     Raises NotSupported for a rule with packet-level fields, because a rule must not apply in part.
@@ -76,7 +87,7 @@ async def impair(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> Link
     return LinkFaultHandle(injected, remove, verify_healed, _verify(network, pairs, rule, injected))
 
 
-def _apply_once(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> tuple[Evidence, int]:
+def _apply_once(network: ProxyControl, pairs: Pairs, rule: LinkRule) -> tuple[Evidence, int]:
     """Apply the one-time parts of a rule. Return the evidence and the number of reset endpoints."""
     if not rule.reset:
         return installed(
@@ -89,7 +100,7 @@ def _apply_once(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> tuple
     ), ends
 
 
-def _apply(network: RedirectNetwork, changes: Changes) -> None:
+def _apply(network: ProxyControl, changes: Changes) -> None:
     rules = [(network.number(a), network.number(b), _serialize(new)) for (a, b), (_, new) in
              changes.items()]  # fmt: skip
     network.rpc.request("set_rules", rules=rules)
@@ -101,7 +112,7 @@ def _serialize(rule: LinkRule) -> dict[str, Any]:
 
 
 async def _verify(
-    network: RedirectNetwork, pairs: Pairs, rule: LinkRule, injected: Evidence
+    network: ProxyControl, pairs: Pairs, rule: LinkRule, injected: Evidence
 ) -> Evidence:
     proofs = [injected] if rule.reset else []
     if rule.cut:
@@ -118,14 +129,14 @@ async def _verify(
     return combine_evidence(proofs or [injected])
 
 
-async def _mismatches(network: RedirectNetwork, pairs: Pairs, expected: str) -> list[Pair]:
+async def _mismatches(network: ProxyControl, pairs: Pairs, expected: str) -> list[Pair]:
     """Return the pairs on which a connection attempt does not have the expected result."""
     ordered = sample(pairs)
     answers = await asyncio.gather(*map(network.prober.answer, ordered))
     return [pair for pair, answer in zip(ordered, answers, strict=True) if answer != expected]
 
 
-async def _verify_delay(network: RedirectNetwork, pairs: Pairs) -> Evidence:
+async def _verify_delay(network: ProxyControl, pairs: Pairs) -> Evidence:
     rules = {p: network.rules.of(p) for p in sample(pairs) if not _is_cut(network, p)}
     times = await asyncio.gather(*(_timed(network, *row) for row in rules.items()))
     wrong = []
@@ -142,11 +153,11 @@ async def _verify_delay(network: RedirectNetwork, pairs: Pairs) -> Evidence:
     )
 
 
-async def _timed(network: RedirectNetwork, pair: Pair, rule: LinkRule) -> float | None:
+async def _timed(network: ProxyControl, pair: Pair, rule: LinkRule) -> float | None:
     return await network.prober.probe(pair, within=rule.delay + rule.jitter + _PROBE_TIMEOUT)
 
 
-def _is_cut(network: RedirectNetwork, pair: Pair) -> bool:
+def _is_cut(network: ProxyControl, pair: Pair) -> bool:
     """Return whether either direction is partitioned, which prevents a connection."""
     a, b = pair
     return network.rules.of((a, b)).cut or network.rules.of((b, a)).cut
@@ -156,7 +167,7 @@ def _is_cut(network: RedirectNetwork, pair: Pair) -> bool:
 
 
 async def _verify_healed(
-    network: RedirectNetwork, pairs: Pairs, affected: Counter[str], changes: Changes
+    network: ProxyControl, pairs: Pairs, affected: Counter[str], changes: Changes
 ) -> Evidence:
     healthy_pairs = sample(
         pair
@@ -172,7 +183,7 @@ async def _verify_healed(
     return link_evidence("healed", proof, pairs, lost, held=held)
 
 
-def _link_counts(network: RedirectNetwork, pairs: Pairs) -> Counter[str]:
+def _link_counts(network: ProxyControl, pairs: Pairs) -> Counter[str]:
     """Return the proxy's counters for these links."""
     numbers = {(network.number(a), network.number(b)) for a, b in pairs}
     affected: Counter[str] = Counter()

@@ -13,12 +13,9 @@ import select
 import socket
 import struct
 import time
-from typing import TYPE_CHECKING
+from collections.abc import Callable
 
 from planc_runtime.optional.linux.netns.bridge import Pair
-
-if TYPE_CHECKING:
-    from planc_runtime.optional.linux.proxy.network import RedirectNetwork
 
 _NUMBER = struct.Struct("!Q")
 _SILENCE = 0.05
@@ -28,8 +25,10 @@ _SILENCE = 0.05
 class Prober:
     """A sender of probes between hosts, which also receives them on behalf of every target."""
 
-    def __init__(self, network: RedirectNetwork, address: str) -> None:
-        self._network = network
+    def __init__(
+        self, listener_address: Callable[[str, str], tuple[str, int]], address: str
+    ) -> None:
+        self._listener_address = listener_address
         self._numbers = itertools.count(1)
         self._expected: dict[int, asyncio.Future[float]] = {}
         self._loop = asyncio.get_running_loop()
@@ -44,7 +43,7 @@ class Prober:
     async def answer(self, pair: Pair, within: float = _SILENCE) -> str:
         """Return the result of a connection attempt between two hosts: open, refused or silent."""
         with self._probe_socket() as attempt:
-            attempt.connect_ex(self._listener_address(pair))
+            attempt.connect_ex(self._listener_address(*pair))
             answered: asyncio.Future[None] = self._loop.create_future()
             self._loop.add_writer(attempt, _note, answered)
             try:
@@ -62,7 +61,7 @@ class Prober:
         try:
             with self._probe_socket() as attempt:
                 async with asyncio.timeout(within):
-                    await self._loop.sock_connect(attempt, self._listener_address(pair))
+                    await self._loop.sock_connect(attempt, self._listener_address(*pair))
                     started_at = time.monotonic()
                     await self._loop.sock_sendall(attempt, _NUMBER.pack(number))
                     await arrived
@@ -83,9 +82,6 @@ class Prober:
         attempt = socket.socket()
         attempt.setblocking(False)
         return attempt
-
-    def _listener_address(self, pair: Pair) -> tuple[str, int]:
-        return self._network.listener_address(*pair)
 
     def _accept(self) -> None:
         with contextlib.suppress(BlockingIOError):

@@ -9,22 +9,25 @@ from __future__ import annotations
 
 import random
 from collections import Counter
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from planc_runtime.backend_support.packet_delay_threshold import DELAY_THRESHOLD
 
-if TYPE_CHECKING:
-    from planc_runtime.optional.linux.proxy.delayed_byte_stream import ByteStream
-
 CHUNK_SIZE = 4096
 """The chunk size on a rate-limited link, so that a large write does not arrive in one burst."""
+
+
+class Flushable(Protocol):
+    """A stream that holds bytes back, and must look at them again when the rule changes."""
+
+    def flush(self) -> None: ...
 
 
 class Link:
     def __init__(self, source: int, target: int, seed: str) -> None:
         self._random = random.Random(f"{seed}/link/{source}/{target}")
         self._free_at = 0.0
-        self.streams: set[ByteStream] = set()
+        self.streams: set[Flushable] = set()
         self.counts: Counter[str] = Counter()
         """Counters of bytes (passed, held), chunks (cut off, delayed, held up), connections (cut
         off, refused) and datagrams (cut off).

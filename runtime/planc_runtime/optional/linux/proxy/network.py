@@ -65,7 +65,7 @@ class RedirectNetwork:
         self._open.callback(self._end)
         self.rpc = NetnsClient(parent_socket)
         self._open.callback(self.rpc.close)
-        self.prober = Prober(self, self._proxy_address)
+        self.prober = Prober(self.listener_address, self._proxy_address)
         self._open.callback(self.prober.close)
         self._seed = seed
 
