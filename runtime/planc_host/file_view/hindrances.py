@@ -6,6 +6,8 @@ A simulation has a process of its own, so the list begins and ends with one run.
 _MOST = 3
 """One decides the verdict, and a load would add another with each request."""
 _met: dict[str, None] = {}
+BY_ERROR: dict[int, str] = {}
+"""The clause for each error with which the kernel hinders this process, and tells nobody else."""
 
 
 def note(clause: str) -> None:

@@ -24,7 +24,7 @@ service app {
   ready  log "done"
 }
 scenario "it writes" {
-  wait 1s
+  python "writing_service:step"()
   stop app.n1
   expect not app.n1.running
 }
@@ -35,10 +35,12 @@ landlock.is_available = lambda: False
 """
 REFUSED = """
 from pathlib import Path
-import asyncio
+import asyncio, ctypes
 
 async def main(node):
-    Path(node.params["file"]).write_text("new")
+    file = node.params["file"]
+    (Path.home() / "notes").open("a").close()
+    WRITE
     await asyncio.Event().wait()
 """
 OF_PLANC = {"reports", "generated", ".planc", ".cache", "__pycache__", ".pytest_cache"}
@@ -117,10 +119,18 @@ def test_no_write_reaches_a_real_file(folder, user, host, command):
     assert "1 passed" in output, output
 
 
-@pytest.mark.parametrize("host", ["landlock", "neither"])
-def test_a_service_does_not_fail_for_a_write_that_planc_has_refused(folder, host):
+@pytest.mark.parametrize(
+    ("host", "write", "refusal"),
+    [
+        ("landlock", "Path(file).touch()", "a write to {}/elsewhere"),
+        ("neither", "Path(file).touch()", "a write to {}/elsewhere"),
+        ("landlock", "assert ctypes.CDLL(None).creat(file.encode(), 0) > 0", "a write of C code"),
+    ],
+)
+def test_a_service_does_not_fail_for_a_write_that_planc_has_refused(folder, host, write, refusal):
     project = new_project(folder, host)
-    (project / "plans/refused.py").write_text(REFUSED)
+    (project / "plans/refused.py").write_text(REFUSED.replace("WRITE", write))
+    (folder / "home/notes").write_text("mine")
     (project / "plans/p.plan").write_text(f"""plan "Refused"
 service app {{
   python "refused:main"
@@ -135,4 +145,4 @@ scenario "it runs" {{
     output = " ".join(run(project, None, host, "planc run --on sim").split())
 
     assert "1 failed" not in output
-    assert f"planc refused a write to {folder}/elsewhere" in output
+    assert f"so it refused {refusal.format(folder)}" in output, output

@@ -11,6 +11,7 @@ import mmap
 import os
 import shutil
 import sqlite3
+import subprocess
 import threading
 import weakref
 from pathlib import Path
@@ -54,7 +55,6 @@ WAYS_OF_C = {
     "creat": lambda file: C.creat(bytes(file), 0o644),
     "remove": lambda file: C.remove(bytes(file)),
     "mkdir": lambda file: C.mkdir(bytes(file) + b".d", 0o755),
-    "a child process": lambda file: C.system(b"echo new >'%s' 2>&1" % bytes(file)),
 }
 kept = []
 
@@ -93,6 +93,11 @@ MOMENTS = {
     "when logging closes": when_logging_closes,
     "in a generator": in_a_generator,
 }
+
+
+def step():
+    script = "for each in . $0 $HOME; do echo new >$each/of-a-child; done"
+    subprocess.run(["sh", "-c", script, PROJECT], check=True)
 
 
 async def main(node):

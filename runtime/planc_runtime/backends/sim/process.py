@@ -16,10 +16,12 @@ from functools import partial
 from itertools import repeat
 from typing import TYPE_CHECKING, Any, Protocol
 
+from planc_host.file_view import hindrances
 from planc_runtime.backends.sim import native_sockets
 from planc_runtime.backends.sim.callbacks import Callback
 from planc_runtime.backends.sim.current_process import CONTEXT_OWNER, PROCESS
 from planc_runtime.backends.sim.exit_handlers import ExitHandlers
+from planc_runtime.backends.sim.native_errors import take_error
 from planc_runtime.backends.sim.readiness import Readiness
 from planc_runtime.backends.sim.threads import ThreadScheduler
 
@@ -169,12 +171,17 @@ class Process:
             self._drain_soon()
 
     def check_native_error(self) -> None:
-        """Refuse the run if C code of a node has just failed on the real network.
+        """Refuse the run if C code of a node has just failed on the real network, and note a
+        write that its confinement has just refused.
 
         Call it where a failure is reported, before other calls overwrite the thread's `errno`.
         """
-        if self.is_node and not self.dead and native_sockets.take_address_error():
+        if not self.is_node or self.dead:
+            return
+        if native_sockets.take_address_error():
             self.loop.refused.append(native_sockets.refusal(self.name))
+        elif hindrances.BY_ERROR and (error := take_error(hindrances.BY_ERROR)):
+            hindrances.note(hindrances.BY_ERROR[error])
 
     def log_text(self, text: str) -> None:
         """Write to the log. Only nodes have one."""

@@ -1,18 +1,21 @@
 """The private files of a simulation on a host that cannot give it a view.
 
-They are a copy of the project and an empty home folder. A write to any other place is refused: for
-all code by Landlock, where the kernel has it, and for Python by an audit hook.
+They are a copy of the project and a home folder of its own. A write to any other place is refused:
+for all code by Landlock, where the kernel has it, and for Python by an audit hook.
 """
 
+import errno
 import os
 import sys
 from dataclasses import replace
 from pathlib import Path
 
+from planc_host.file_view import hindrances
 from planc_host.output_folders import is_cache_folder
+from planc_host.private_home import PrivateHome
 from planc_host.project_copy import ProjectCopy
 from planc_runtime.engine.isolation.project_imports import import_from
-from planc_runtime.engine.isolation.write_guard import refuse_writes_outside
+from planc_runtime.engine.isolation.write_guard import explain_refusal, refuse_writes_outside
 from planc_runtime.interfaces.backend import Settings
 lazy from planc_host.system_calls import landlock
 
@@ -23,22 +26,27 @@ class ProjectInCopy:
     """Raises OSError if the project cannot be copied."""
 
     def __init__(self, settings: Settings, project: Path, store: Path) -> None:
-        self._settings, self._home = settings, store / "home"
+        self._settings = settings
+        self._home = PrivateHome(os.path.realpath(os.path.expanduser("~")), f"{store}/home")
         self._has_landlock = sys.platform == "linux" and landlock.is_available()
         self._copy = ProjectCopy(project, store / "project", (settings.directory,))
         self._copy.make(is_linked=self._needs_no_copy)
-        self._home.mkdir()
+        if self._has_landlock:
+            self._home.make(self._copy.project, self._copy.root)
+        else:
+            # C code would follow its links to the real files.
+            self._home.root.mkdir()
 
     def enter(self) -> Settings:
         os.chdir(self._copy.root)
-        os.environ.update(self._copy.relocated_values(os.environ), HOME=str(self._home))
-        for name in [each for each in os.environ if each.startswith("XDG_") and "_HOME" in each]:
-            del os.environ[name]  # Their defaults are in the new home folder.
+        os.environ.update(self._copy.relocated_values(os.environ))
+        os.environ.update(self._home.variables(os.environ))
         import_from(self._copy)
         writable = (os.path.realpath(self._settings.directory), *_OF_KERNEL)
         if self._has_landlock:
             landlock.restrict_writes(writable)
-        refuse_writes_outside(writable)
+            hindrances.BY_ERROR[errno.EACCES] = explain_refusal("a write of C code")
+        refuse_writes_outside(writable, self._home)
         return replace(self._settings, project=self._copy.root)
 
     def close(self) -> None:
