@@ -16,6 +16,7 @@ from planc_host.platform_support import host_system
 from planc_host.startup_tuning import postpone_collections, resume_collections
 from support import host_overload, portable_tests, selection, shared_modules, timeouts
 from support.launch import plugin as launch_plugin
+from support.unforked import simulating_in_this_process
 
 # The duration of an example depends more on the host's other work than on the code.
 settings.register_profile("planc", deadline=None, suppress_health_check=[HealthCheck.too_slow])
@@ -120,6 +121,12 @@ def pytest_collection_finish() -> None:
     shared_modules.share_with_nodes()
     resume_collections()
     sys.dont_write_bytecode = True
+
+
+@pytest.fixture
+def unforked() -> Iterator[None]:
+    with simulating_in_this_process():
+        yield
 
 
 @pytest.fixture(scope="session", autouse=True)

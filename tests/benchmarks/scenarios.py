@@ -16,6 +16,7 @@ import hashlib
 import importlib.util
 import json
 import os
+import resource
 import signal
 import statistics
 import subprocess
@@ -27,6 +28,7 @@ from collections.abc import Callable
 from pathlib import Path
 from types import FrameType
 from typing import Any
+from unittest import mock
 
 ROOT = Path(__file__).parents[2]
 SCENARIOS = {
@@ -47,6 +49,7 @@ SCENARIOS = {
         "test_stored_values_are_found_when_30_of_the_nodes_are_dead",
     ),
 }
+_RUN_ISOLATED = "planc_runtime.engine.single_run.run_isolated"
 EVERY = 0.002
 """CPU seconds between two samples."""
 
@@ -129,15 +132,23 @@ def in_a_fork(work: Callable[[], Any]) -> Any:
     return json.loads(found)
 
 
+def cpu_time() -> float:
+    """A simulation runs in a fork."""
+    forks = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return time.process_time() + forks.ru_utime + forks.ru_stime
+
+
 def measure(module: str, test: str, sampled: bool) -> dict[str, Any]:
     """Run a scenario once, and return its simulated seconds, CPU time and history's hash."""
     with tempfile.TemporaryDirectory(prefix="planc-bench-") as folder:
-        samples, began = Samples(), time.process_time()
+        samples, began = Samples(), cpu_time()
         run = scenario(module, test, Path(folder))
         if sampled:
-            samples.during(run)
+            # The timer of the samples would not run in the simulation's fork.
+            with mock.patch(_RUN_ISOLATED, lambda execute, *given: execute(*given[:2])):
+                samples.during(run)
             return dict(samples.owners)
-        simulated, spent = run(), time.process_time() - began
+        simulated, spent = run(), cpu_time() - began
         history = hashlib.sha256(next(Path(folder).rglob("history.jsonl")).read_bytes())
         return {"simulated": simulated, "spent": spent, "history": history.hexdigest()}
 

@@ -92,6 +92,7 @@ ANNOUNCED = {
 }
 
 
+@pytest.mark.usefixtures("unforked")
 @pytest.mark.parametrize(("case", "expected"), ANNOUNCED.values(), ids=ANNOUNCED)
 def test_a_failure_is_announced_before_the_scenario_goes_on(project, monkeypatch, case, expected):
     events = []
@@ -99,7 +100,7 @@ def test_a_failure_is_announced_before_the_scenario_goes_on(project, monkeypatch
     def listening(config):
         return replace(config, options=replace(config.options, progress=events.append))
 
-    monkeypatch.setattr(single_run, "_with_redacted_progress", listening)
+    monkeypatch.setattr(single_run, "with_masked_progress", listening)
     case.run(project)
 
     earlier = events[: [each["kind"] for each in events].index("mark")]

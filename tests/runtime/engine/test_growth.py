@@ -39,6 +39,7 @@ def prepared(root: Path, name: str, sizes: list[int], edit: tuple[str, str] = ("
     return run
 
 
+@pytest.mark.usefixtures("unforked")
 @pytest.mark.parametrize(("name", "size"), [("run-watched-mock", 10), ("run-watched-load", 1)])
 def test_a_check_of_requests_is_linear(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str, size: int

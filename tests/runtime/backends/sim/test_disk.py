@@ -14,7 +14,6 @@ from hypothesis import strategies as st
 
 from planc_runtime.backends.sim.disk import Disk
 from planc_runtime.backends.sim.file_descriptors import NodeFile, descriptors
-from planc_runtime.backends.sim.file_view import FileView
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import DiskRule
 
@@ -380,7 +379,7 @@ def test_durable_content_is_that_of_the_last_sync(
     disk.mount(root)
     Path(path).write_bytes(b"")
     disk.node_starts()
-    process: Any = Mock(dead=False, host=Mock(disk=disk), loop=Mock(files=FileView(root)))
+    process: Any = Mock(dead=False, host=Mock(disk=disk), loop=Mock(project=None))
     now = durable = b""
     for step, *details in steps:
         with NodeFile(process, path, "r+", True, None) as file:
