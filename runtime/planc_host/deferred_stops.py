@@ -9,7 +9,7 @@ from contextlib import contextmanager
 
 from planc_host.system_calls.processes import STOP_SIGNALS
 
-_INSISTENT = 3
+INSISTENT = 3
 """The number of the signal that interrupts anyway, as the third Ctrl-C kills a session."""
 _received: list[int] = []
 
@@ -20,7 +20,7 @@ def deferring_stops() -> Iterator[None]:
 
     def note(number: int, _frame: object) -> None:
         _received.append(number)
-        if len(_received) >= _INSISTENT:
+        if len(_received) >= INSISTENT:
             raise KeyboardInterrupt
 
     is_main = threading.current_thread() is threading.main_thread()

@@ -16,6 +16,7 @@ from enum import Enum, auto
 from types import FrameType
 from typing import IO, Any
 
+from planc_host.held_stops import is_stop_held
 from planc_host.system_calls.forks import fork_quietly
 from planc_host.system_calls.processes import KILL, STOP_SIGNALS
 
@@ -76,8 +77,8 @@ def call_in_fork[T](work: Callable[[], T], *, callbacks: Sequence[Callable[..., 
     """Return or raise what `work` does. Raises ForkDied, and OSError if there can be no fork.
 
     A signal whose handler raises an exception here, such as Ctrl-C, interrupts the fork, and its
-    exception is raised once the fork has ended. `callbacks` are the functions without an importable
-    name that `work` may pass to `in_parent`.
+    exception is raised once the fork has ended. A stop that is held here interrupts it too.
+    `callbacks` are the functions without an importable name that `work` may pass to `in_parent`.
     """
     (from_fork, to_parent), (from_parent, to_fork) = os.pipe(), os.pipe()
     ours = _Channel(from_fork, to_fork, callbacks)
@@ -120,6 +121,8 @@ def _fork(forks: list[int], run: Callable[[], None]) -> None:
     with _blocking(*STOP_SIGNALS, INTERRUPT):
         if child := fork_quietly():
             forks.append(child)
+            if is_stop_held():
+                os.kill(child, INTERRUPT)
             return
         try:
             run()
@@ -207,6 +210,7 @@ def _passing_on_interrupts(forks: Sequence[int]) -> Iterator[None]:
             handlers[number](number, frame)
         except BaseException as error:
             raised.append(error)
+        if raised or is_stop_held():
             for each in forks:
                 os.kill(each, INTERRUPT)
 

@@ -7,6 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
+from planc_host.held_stops import allowing_stops, hold_interrupt, is_stop_held
 from planc_runtime.engine.run_ahead import RunAhead
 from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.engine.work_folder import WorkFolder
@@ -32,7 +33,10 @@ def adopt(ahead: RunAhead, output: Path) -> EarlyResult:
     source = ahead.output(output.name)
     files, has_changed = WorkFolder(source, source / "data", output), False
     try:
-        ahead.await_end()
+        with allowing_stops():
+            ahead.await_end()
+    except KeyboardInterrupt:
+        hold_interrupt()
     finally:
         # An interrupt ends that run too, and its files show how far it came.
         error, printed = ahead.await_end()
@@ -40,6 +44,8 @@ def adopt(ahead: RunAhead, output: Path) -> EarlyResult:
             has_changed = files.rewrite_paths()
             files.publish()
     print(printed, end="")
+    if is_stop_held() and not ahead.result.exists():
+        raise KeyboardInterrupt
     if error or not ahead.result.exists():
         raise CannotRun(error or "the declared run was interrupted")
     result: EarlyResult = pickle.loads(ahead.result.read_bytes())

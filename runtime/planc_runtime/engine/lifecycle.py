@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from planc_host.held_stops import holding_stops
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.explain.idle_clusters import describe_idle_clusters
@@ -125,7 +126,8 @@ class Lifecycle:
                     await self._check(completed=completed)
                     self._mention_project_files()
                 finally:
-                    self._store()
+                    with holding_stops():
+                        self._store()
                 has_failed = self.recorder.summary.verdict is ScenarioVerdict.FAILED
                 if completed and has_failed and await self.missed_deadlines.finish():
                     self.outcome.summarize()

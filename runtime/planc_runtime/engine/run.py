@@ -12,7 +12,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.engine.attempts import Attempt, Outcome
+from planc_host.held_stops import hold_interrupt, holding_stops, is_stop_held
+from planc_runtime.engine.attempts import Attempt, Decision, Outcome
 from planc_runtime.engine.attempts.decision import decide, foresees_declared_run, is_foreseen
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -28,6 +29,8 @@ from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.phrases import CutLists
+lazy from planc_runtime.engine.attempts.interruption import after_interrupt
+lazy from planc_runtime.engine.early_result import adopt, hand_over
 
 
 def run_scenario(
@@ -35,63 +38,122 @@ def run_scenario(
 ) -> tuple[ScenarioSummary, Path]:
     """Run one scenario, and return its summary and its output folder.
 
-    Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc.
+    Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc. A stop signal
+    ends a run that is under way, but waits for what has been judged to be stored.
     """
     config = _config_of(declaration, options, test)
-    if options.is_ahead:
-        return _run_ahead(config, parameters, test), config.folder
-    ahead = options.run_ahead
-    is_offered = ahead is not None and foresees_declared_run(config) and ahead.offer()
-    decision = decide(config, repeat=test.repeat, repeats=test.repeats)
-    folders, walls, cut = RunFolders(config.folder), [], CutLists()
-    following = next(decision)
-    while True:
-        if following.comparison_of:
-            config.show_phase(Phase.CHECK, "a comparison run without faults")
-        number = folders.begin(following.run)
-        summary = initial_summary(declaration, parameters, following.options, test)
-        if ahead and is_offered and is_foreseen(following, config) and ahead.claim():
-            from planc_runtime.engine.early_result import adopt
+    with holding_stops():
+        run = _run_ahead if options.is_ahead else _run_all
+        return run(config, parameters, test), config.folder
 
-            with writing(config.output):
-                write_masked(summary, config.output)
-            is_offered, began = False, time.perf_counter()
-            run, lists = adopt(ahead, config.output)
-            cut.whole |= lists
-            walls.append(time.perf_counter() - began)
-        else:
-            with cut.collecting():
-                run = run_once(following, parameters, summary)
-            walls.append(run.summary.wall)
-        try:
-            following = decision.send(Attempt(run.summary, run.notes, number))
-        except StopIteration as end:
-            outcome: Outcome = end.value
-            break
-    if whole_lists := _whole_lists(cut, outcome):
-        outcome = outcome.amended(whole_lists=whole_lists)
-    # Most scenarios have one run, which has written its summary itself.
-    if len(walls) > 1 or outcome.summary is not run.summary:
-        outcome = outcome.amended(wall=sum(walls))
-        _store(outcome, folders)
+
+def _run_all(config: ScenarioConfig, parameters: Mapping[str, Any], test: Test) -> ScenarioSummary:
+    runs = _Runs(config, parameters, test)
+    try:
+        outcome = runs.follow(decide(config, repeat=test.repeat, repeats=test.repeats))
+    except KeyboardInterrupt:
+        if not runs.counted:
+            raise
+        hold_interrupt()
+        outcome = None
+    if outcome is None:
+        outcome = after_interrupt(runs.counted)
+        runs.store_unfinished(outcome)
+        return outcome.summary
+    outcome = runs.store(outcome)
     systems = {name for each in outcome.runs for name in each.notes.systems}
     remember_failure(config, outcome.summary, systems)
-    return outcome.summary, config.folder
+    return outcome.summary
+
+
+class _Runs:
+    """The runs of one scenario on one backend."""
+
+    def __init__(self, config: ScenarioConfig, parameters: Mapping[str, Any], test: Test) -> None:
+        self._config, self._parameters, self._test = config, parameters, test
+        ahead = config.options.run_ahead
+        is_offered = ahead is not None and foresees_declared_run(config) and ahead.offer()
+        self._offer = ahead if is_offered else None
+        self._folders, self._cut = RunFolders(config.folder), CutLists()
+        self._walls: list[float] = []
+        self.counted: list[Attempt] = []
+        """The runs so far, without those that only serve as a comparison."""
+
+    def follow(self, decision: Decision[Outcome]) -> Outcome | None:
+        """Execute the runs that a decision asks for. Return None if a stop has prevented one."""
+        following = next(decision)
+        while True:
+            attempt = self._execute(following)
+            if not following.comparison_of:
+                self.counted.append(attempt)
+            if is_stop_held() and attempt.summary.verdict is ScenarioVerdict.INTERRUPTED:
+                return None
+            try:
+                following = decision.send(attempt)
+            except StopIteration as end:
+                outcome: Outcome = end.value
+                return outcome
+            if is_stop_held():
+                return None
+
+    def store(self, outcome: Outcome) -> Outcome:
+        """Leave the files that the outcome rests on, and return it as it is stored."""
+        if whole_lists := _whole_lists(self._cut, outcome):
+            outcome = outcome.amended(whole_lists=whole_lists)
+        # Most scenarios have one run, which has written its summary itself.
+        if len(self._walls) == 1 and outcome.summary is self.counted[0].summary:
+            return outcome
+        outcome = outcome.amended(wall=sum(self._walls))
+        # The discarded run comes first, because it may have the name that the other run gets.
+        subfolders = {outcome.discarded.number: "discarded"} if outcome.discarded else {}
+        if outcome.other and (other_run := outcome.summary.other_run):
+            subfolders[outcome.other.number] = other_run.run
+        self._keep(outcome, subfolders)
+        return outcome
+
+    def store_unfinished(self, outcome: Outcome) -> None:
+        """Keep the files of all runs, because no decision has said which of them count."""
+        others = dict(enumerate(self._folders.names))
+        del others[outcome.deciding.number]
+        self._keep(outcome, others)
+
+    def _keep(self, outcome: Outcome, subfolders: Mapping[int, str]) -> None:
+        self._folders.keep(outcome.deciding.number, subfolders)
+        with writing(self._folders.top):
+            outcome.summary.write(self._folders.top)
+
+    def _execute(self, run: ScenarioConfig) -> Attempt:
+        config, offer = self._config, self._offer
+        if run.comparison_of:
+            config.show_phase(Phase.CHECK, "a comparison run without faults")
+        number = self._folders.begin(run.run)
+        summary = initial_summary(config.declaration, self._parameters, run.options, self._test)
+        if offer and is_foreseen(run, config) and offer.claim():
+            with writing(config.output):
+                write_masked(summary, config.output)
+            self._offer, began = None, time.perf_counter()
+            finished, lists = adopt(offer, config.output)
+            self._cut.whole |= lists
+            self._walls.append(time.perf_counter() - began)
+        else:
+            with self._cut.collecting():
+                finished = run_once(run, self._parameters, summary)
+            self._walls.append(finished.summary.wall)
+        return Attempt(finished.summary, finished.notes, number)
 
 
 def _run_ahead(
     config: ScenarioConfig, parameters: Mapping[str, Any], test: Test
 ) -> ScenarioSummary:
     """Execute only the declared run, for the process that decides on the scenario's runs."""
-    from planc_runtime.engine.early_result import hand_over
-
     assert config.options.run_ahead is not None
     cut, summary = CutLists(), initial_summary(config.declaration, parameters, config.options, test)
     RunFolders(config.folder).begin(config.run)
     with cut.collecting():
         run = run_once(config, parameters, summary)
-    with writing(config.folder):
-        hand_over(config.options.run_ahead, run, dict(_masked_lists(cut, [run])))
+    if run.summary.verdict is not ScenarioVerdict.INTERRUPTED:
+        with writing(config.folder):
+            hand_over(config.options.run_ahead, run, dict(_masked_lists(cut, [run])))
     return run.summary
 
 
@@ -119,16 +181,6 @@ def _masked_lists(cut: CutLists, runs: Iterable[FinishedRun]) -> list[tuple[str,
     for redactor in (*(each.notes.accounts.credentials for each in runs), SECRETS.redactor()):
         lists = [(redactor.data(short), redactor.data(whole)) for short, whole in lists]
     return lists
-
-
-def _store(outcome: Outcome, folders: RunFolders) -> None:
-    # The discarded run comes first, because it may have the name that the other run gets.
-    subfolders = {outcome.discarded.number: "discarded"} if outcome.discarded else {}
-    if outcome.other and (other_run := outcome.summary.other_run):
-        subfolders[outcome.other.number] = other_run.run
-    folders.keep(outcome.deciding.number, subfolders)
-    with writing(folders.top):
-        outcome.summary.write(folders.top)
 
 
 def run_alone(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -> None:

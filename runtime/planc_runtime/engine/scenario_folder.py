@@ -64,41 +64,41 @@ class RunFolders:
 
     def __init__(self, top: Path) -> None:
         self.top = top
-        self._names: list[str] = []
+        self.names: list[str] = []
         """The subfolder that each run has, or gets when it is set aside."""
 
     def begin(self, kind: str) -> int:
         """Make room for another run, and return its number. Raises CannotRun."""
-        number = len(self._names)
+        number = len(self.names)
         if number:
             with writing(self.top):
                 self._set_aside()
                 (self.top / "logs").mkdir()
         else:
             reset_folder(self.top)
-        self._names.append(f"{kind}-{number + 1}" if kind in self._names else kind)
+        self.names.append(f"{kind}-{number + 1}" if kind in self.names else kind)
         return number
 
     def keep(self, main: int, subfolders: Mapping[int, str]) -> None:
         """Put one run into the folder and some into subfolders, and delete all others."""
-        latest = len(self._names) - 1
+        latest = len(self.names) - 1
         with writing(self.top):
             if main != latest:
                 self._set_aside()
-            for number, name in enumerate(self._names):
+            for number, name in enumerate(self.names):
                 if number != main and number not in subfolders:
                     _unlink_many_files(self.top / name)
                     shutil.rmtree(self.top / name)
             if main != latest:
-                for each in [*(source := self.top / self._names[main]).iterdir()]:
+                for each in [*(source := self.top / self.names[main]).iterdir()]:
                     each.rename(self.top / each.name)
                 source.rmdir()
             for number, name in subfolders.items():
-                (self.top / self._names[number]).rename(self.top / name)
+                (self.top / self.names[number]).rename(self.top / name)
 
     def _set_aside(self) -> None:
-        entries = [each for each in own_entries(self.top) if each.name not in self._names]
-        (target := self.top / self._names[-1]).mkdir()
+        entries = [each for each in own_entries(self.top) if each.name not in self.names]
+        (target := self.top / self.names[-1]).mkdir()
         for each in entries:
             each.rename(target / each.name)
 

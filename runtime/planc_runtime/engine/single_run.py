@@ -13,6 +13,8 @@ from pathlib import Path
 from typing import Any
 
 from planc_host import optional_parts, scenario_files
+from planc_host.forked_call import in_parent
+from planc_host.held_stops import allowing_stops, hold_interrupt, hold_stops, is_stop_held
 from planc_host.platform_support import with_backend
 from planc_host.system_calls.processes import user_id
 from planc_host.system_calls.resources import allow_many_descriptors
@@ -68,7 +70,10 @@ lazy from planc_runtime.engine.coverage_measurement import CoverageMeasurement
 def run_once(
     config: ScenarioConfig, parameters: Mapping[str, Any], summary: ScenarioSummary
 ) -> FinishedRun:
-    """Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc."""
+    """The caller holds stop signals, and finds an interrupt of the run among them afterwards.
+
+    Raises only errors that are not a verdict, such as bugs in planc.
+    """
     plan, clusters = config.declaration.plan, config.declaration.clusters
     with writing(config.output):
         scenario_files.begin(config.output)
@@ -93,9 +98,10 @@ def _run_in(
         # A run that could not write and mask its files leaves them in the private folder.
         if work.is_ready:
             work.publish()
-    remember_broken_load(config, parameters, run.summary, run.notes)
-    remember_openings(config, parameters, run.summary, run.notes)
-    config.show_end(run.summary.time_use)
+    if not is_stop_held():
+        remember_broken_load(config, parameters, run.summary, run.notes)
+        remember_openings(config, parameters, run.summary, run.notes)
+        config.show_end(run.summary.time_use)
     return run
 
 
@@ -117,13 +123,16 @@ class _Run:
 
     def carry_out(self) -> FinishedRun:
         try:
-            backend, settings = self._prepare()
+            with allowing_stops():
+                backend, settings = self._prepare()
         except BaseException as error:
             return self._conclude(error)
         if not traits_of(self._config.options.backend).simulated:
             return self._execute(backend, self._config, settings)
         try:
-            return run_isolated(partial(self._execute, backend), self._config, settings, backend)
+            return run_isolated(
+                partial(self._execute_in_fork, backend), self._config, settings, backend
+            )
         except NotIsolated as error:
             return self._conclude(error)
 
@@ -157,6 +166,12 @@ class _Run:
             self._coverage.survey_project()
         return backend, _settings_of(config, summary.seed, self._work)
 
+    def _execute_in_fork(
+        self, backend: Backend, config: ScenarioConfig, settings: Settings
+    ) -> FinishedRun:
+        hold_stops()  # The parent has each stop too, and acts on it when the run is stored.
+        return self._execute(backend, config, settings)
+
     def _execute(self, backend: Backend, config: ScenarioConfig, settings: Settings) -> FinishedRun:
         summary, notes, coverage = self._summary, self._notes, self._coverage
         try:
@@ -165,6 +180,7 @@ class _Run:
             config = with_masked_progress(config)
             main = partial(_run_in_world, config, self._parameters, summary, notes)
             with (
+                allowing_stops(),
                 self._stopwatch.running() if self._stopwatch else nullcontext(),
                 coverage.running(summary, config.show_phase, config.copy)
                 if coverage
@@ -192,7 +208,9 @@ class _Run:
             summary.wall = time.perf_counter() - self._began
             summary.time_use = self._stopwatch.time_use() if self._stopwatch else None
             run = write_run(self._work, options, FinishedRun(summary, self._notes), self._coverage)
-        if error is not None and not is_scenario_error(error):
+        if isinstance(error, KeyboardInterrupt):
+            in_parent(hold_interrupt)
+        elif error is not None and not is_scenario_error(error):
             raise error
         return run
 

@@ -15,6 +15,7 @@ from typing import IO, TYPE_CHECKING, Any
 import pytest
 
 from planc_host import optional_parts
+from planc_host.held_stops import terminating_as_interrupt
 from planc_host.system_calls.descriptors import descriptor_of_parent
 from planc_host.text_sanitizer import sanitize
 from planc_runtime import parent_watchdog
@@ -130,6 +131,8 @@ class Session:
         self._folders: dict[PlanInProject, Path] = {}
         self._unstarted: dict[str, CollectedTest] = {}
         self._exit_reason = ""
+        self._stop_signals = ExitStack()
+        """Only a session with scenarios changes the effect of SIGTERM."""
         self._is_filtered = is_started_by_planc(config)
         """The command filters what it shows of pytest's output."""
         self._correction = ""
@@ -239,7 +242,10 @@ class Session:
         stops = session.testsfailed and not self._config.option.continue_on_collection_errors
         if not self._is_xdist_worker and not stops:
             self._begin()
-        return (yield)
+        with self._stop_signals:
+            if self._collected:
+                self._stop_signals.enter_context(terminating_as_interrupt())
+            return (yield)
 
     def pytest_deselected(self, items: Iterable[pytest.Item]) -> None:
         self._record(items, _Choice.DESELECTED)
@@ -315,6 +321,7 @@ class Session:
                 plan = PlanInProject(Path(root), source, key)
                 self._add(CollectedTest(node_id, plan, *rest), _Choice(choice))
             self._begin()
+            self._stop_signals.enter_context(terminating_as_interrupt())
 
     # --- report directories
 

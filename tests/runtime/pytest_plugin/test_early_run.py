@@ -23,7 +23,7 @@ CONFTEST = """
 import json, os, time
 from dataclasses import replace
 from pathlib import Path
-from planc_host import host_admission, host_load
+from planc_host import held_stops, host_admission, host_load
 from planc_runtime.backend_support.seat import Seat
 from planc_runtime.engine import run
 from planc_runtime.pytest_plugin.load_demand import LoadDemand
@@ -36,8 +36,9 @@ LoadDemand.is_exceeded = property(lambda _: (MARKS / "full").exists())
 simulate = run.run_once
 
 def await_mark(name):
-    while not (MARKS / name).exists():
-        time.sleep(0.01)
+    with held_stops.allowing_stops():  # The wait stands for a run that is under way.
+        while not (MARKS / name).exists():
+            time.sleep(0.01)
 
 def run_once(config, parameters, summary):
     options = config.options

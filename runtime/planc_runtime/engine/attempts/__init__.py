@@ -10,6 +10,7 @@ decision            the whole order, with the stress run and the declared run; r
 repetitions         replaces a run whose result cannot stand
 neighbouring_steps  moves a fault whose I/O step never came
 further_seeds       searches for the bug of a seed from an earlier simulator
+interruption        chooses the result if a stop signal has prevented or ended a run
 """
 
 from __future__ import annotations
