@@ -1,6 +1,7 @@
 """Atomic replacement of files, and removal of trees.
 
-A reader sees either the old or the new content of a file, never a partial one.
+A reader sees either the old or the new content of a file, never a partial one. In a report
+directory, the file is listed as planc's before it appears.
 """
 
 from __future__ import annotations
@@ -11,6 +12,8 @@ import os
 import stat
 import sys
 
+from planc_host.written_files.listing import announce
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -18,6 +21,9 @@ if TYPE_CHECKING:
     from typing import IO
 
     AnyPath = str | os.PathLike[str]
+
+_DEEP = 256
+"""The length of a path below a tree from which `discard` shortens it."""
 
 
 @contextlib.contextmanager
@@ -27,6 +33,7 @@ def _draft_of(path: AnyPath, mode: int | None) -> Iterator[str]:
         mode = stat.S_IMODE(os.stat(path).st_mode)
     draft = os.path.join(os.path.dirname(path), f".planc-{os.urandom(6).hex()}")
     try:
+        announce(path)
         os.close(os.open(draft, os.O_CREAT | os.O_EXCL, 0o666 if mode is None else 0o600))
         yield draft
         if mode is not None:
@@ -87,16 +94,28 @@ def editing_copy(path: AnyPath) -> Iterator[Path]:
 
 
 def discard(path: AnyPath) -> None:
-    """Remove what exists of a file or a tree, even with read-only folders like Go's modules."""
-    with contextlib.suppress(OSError):
-        if not stat.S_ISDIR(os.lstat(path).st_mode):
-            os.unlink(path)
-            return
+    """Remove what exists of a file or a tree, even with read-only folders like Go's modules.
+
+    A deep folder is first moved to the top, because the system limits the length of a path.
+    """
+    top = os.fspath(path)
+    pending, folders = [top], []
+    while pending:
         with contextlib.suppress(OSError):
-            os.chmod(path, stat.S_IRWXU)
-        for name in os.listdir(path):
-            discard(os.path.join(path, name))
-        os.rmdir(path)
+            if not stat.S_ISDIR(os.lstat(each := pending.pop()).st_mode):
+                os.unlink(each)
+                continue
+            with contextlib.suppress(OSError):
+                os.chmod(each, stat.S_IRWXU)
+            if len(each) - len(top) > _DEEP:
+                with contextlib.suppress(OSError):
+                    os.rename(each, moved := os.path.join(top, f".planc-{os.urandom(6).hex()}"))
+                    each = moved
+            folders.append(each)
+            pending += (os.path.join(each, name) for name in os.listdir(each))
+    for each in reversed(folders):
+        with contextlib.suppress(OSError):
+            os.rmdir(each)
 
 
 def remove_tree(path: AnyPath) -> None:

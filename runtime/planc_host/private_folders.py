@@ -73,8 +73,9 @@ def remove_abandoned_folders() -> None:
     """Remove what killed runs have left. The folder of a living run stays."""
     with suppress(OSError):
         _own_mode(parent := parent_of_private_folders())
-        for lock in parent.glob(f"*{_LOCK}"):
-            with suppress(OSError), _cleared(lock.with_suffix("")):
+        # A dying node may create a folder again after it has been removed with its lock file.
+        for name in {each.removesuffix(_LOCK) for each in os.listdir(parent)}:
+            with suppress(OSError), _cleared(parent / name):
                 pass
 
 

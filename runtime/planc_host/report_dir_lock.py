@@ -8,13 +8,14 @@ when it ends. `planc run` and plain pytest both follow this protocol.
 from __future__ import annotations
 
 import os
-import shutil
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
+from planc_host.atomic_files import discard
 from planc_host.system_calls import locks
-from planc_host.written_files import LOCK, record
+from planc_host.written_files.claims import record
+from planc_host.written_files.listing import LOCK
 
 _PRIVATE_PREFIX = ".run-"
 _HELD = b"held\n"
@@ -40,7 +41,7 @@ class ReportDir:
         """
         if (directory := cls.alone(reports)) is not None:
             for earlier in finished_private_dirs(reports):
-                shutil.rmtree(earlier, ignore_errors=True)
+                discard(earlier)
             return directory
         folder = Path(tempfile.mkdtemp(prefix=_PRIVATE_PREFIX, dir=reports))
         folder.chmod(0o755)

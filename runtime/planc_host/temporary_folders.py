@@ -6,12 +6,12 @@ of another, which it takes for its own leftovers.
 
 from __future__ import annotations
 
-import shutil
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from planc_host.atomic_files import discard
 from planc_host.git_exclusion import exclude_folder
 from planc_host.output_folders import SCRATCH_MARKER
 from planc_host.system_calls import locks
@@ -25,7 +25,7 @@ def scratch_folder(parent: Path, prefix: str) -> Iterator[Path]:
         with suppress(OSError):
             with marker.open("rb") as stale:
                 locks.lock(stale.fileno(), wait=False)
-            shutil.rmtree(marker.parent)
+            discard(marker.parent)
     scratch = tempfile.TemporaryDirectory(prefix=prefix, dir=parent, ignore_cleanup_errors=True)
     with scratch as folder, locks.locked_new_file(Path(folder, SCRATCH_MARKER)):
         exclude_folder(folder)

@@ -33,6 +33,7 @@ from planc_runtime.engine.judge.fault_evidence import (
     faults_of,
     holds_across,
 )
+from planc_runtime.engine.record.completeness import should_have_record
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.history import History, Result, Verdict, session_links
 from planc_runtime.history.importers import Import, Undecided
@@ -46,7 +47,7 @@ from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.interfaces.exact_json import json_text, parse_json
 from planc_runtime.interfaces.text_conversion import head_lines
-from planc_runtime.recheck_scenario import recheck_scenario
+from planc_runtime.recheck_scenario import recheck_scenario, require_whole_run
 from planc_runtime.results.redaction import RECORD
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.final_read_properties import NEED_FINAL_READS_OF_EACH_NODE
@@ -98,6 +99,8 @@ def main(arguments: list[str] | None = None) -> int:
         if options.history.is_dir():
             if _judges_scenario(options):
                 return recheck_scenario(options.history, as_json=options.format == "json")
+            if should_have_record(options.history):
+                require_whole_run(options.history)
             options.history /= "history.jsonl"
         wanted = _properties(options.property or ())
         importing = Import(options.ignore, verbatim=":" in (options.model or ""))
@@ -137,7 +140,7 @@ def _judges_scenario(options: argparse.Namespace) -> bool:
     usual = vars(_parser().parse_args([str(options.history), "--format", options.format]))
     if vars(options) != usual:
         return False
-    has_record: bool = (options.history / RECORD).exists()
+    has_record = should_have_record(options.history)
     if not has_record and options.format == "text":
         print(f"note: the folder has no {RECORD}, so only one property of its history is checked")
     return has_record

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 from planc_host.ci_commands import disarm_json
 from planc_host.text_sanitizer import sanitize
+from planc_runtime.engine.record.completeness import Incomplete, require_whole
 from planc_runtime.engine.summary.replay import replay_scenario
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.verdict import Result
@@ -18,20 +20,35 @@ from planc_runtime.results.verdict_rule import AS_EXPECTED
 
 def recheck_scenario(folder: Path, *, as_json: bool) -> int:
     """Print each result and the verdict, and return the exit status. Raises CannotRun."""
-    try:
+    with _explained(folder):
         summary = replay_scenario(folder)
-    except OSError as error:
-        help = "name the whole folder of a scenario: reports/PLAN/scenarios/TEST"
-        raise CannotRun(f"{error.filename}: {error.strerror}", help=help) from error
-    except (ValueError, RecursionError) as error:
-        help = f"to check one property of its history, name {folder / 'history.jsonl'}"
-        raise CannotRun(f"{folder} cannot be judged again: {error}", help=help) from error
     if as_json:
         for row in _rows(summary):
             print(disarm_json(json.dumps(row, default=str)))
     else:
         print(sanitize("\n".join(_lines(summary))))
     return 0 if summary.verdict in AS_EXPECTED else 1
+
+
+def require_whole_run(folder: Path) -> None:
+    """Raise CannotRun if a file of the run in this folder is cut or missing."""
+    with _explained(folder):
+        require_whole(folder)
+
+
+@contextmanager
+def _explained(folder: Path) -> Iterator[None]:
+    try:
+        yield
+    except Incomplete as error:
+        help = "copy the whole folder of the scenario again, or repeat its run"
+        raise CannotRun(f"the stored run is incomplete: {error}", help=help) from error
+    except OSError as error:
+        help = "name the whole folder of a scenario: reports/PLAN/scenarios/TEST"
+        raise CannotRun(f"{error.filename}: {error.strerror}", help=help) from error
+    except (ValueError, RecursionError) as error:
+        help = f"to check one property of its history, name {folder / 'history.jsonl'}"
+        raise CannotRun(f"{folder} cannot be judged again: {error}", help=help) from error
 
 
 def _rows(summary: ScenarioSummary) -> Iterator[dict[str, Any]]:

@@ -14,7 +14,7 @@ from planc.execution.impact.line_coverage_store import load_measurements
 from planc.optional.hunt.corpus import Corpus
 from planc.optional.init.printing.merging.checksums import Checksums
 from planc_formats.migrations import upgrade_trends
-from planc_host.scenario_files import foreign_files
+from planc_host.written_files.signatures import was_added_to_scenario
 from planc_runtime import recheck
 from planc_runtime.engine.evidence.baseline_store import BaselineStore
 from planc_runtime.history.loader import read_histories
@@ -94,7 +94,9 @@ def check_verdict(path):
 def check_own_files(path):
     added = path.with_name("notes.txt")
     added.touch()
-    assert list(foreign_files(path.parents[1])) == [added]
+    reports, files = path.parents[3], filter(Path.is_file, path.parent.rglob("[!.]*"))
+    names = {each.relative_to(reports).as_posix(): each for each in files}
+    assert [each for name, each in names.items() if was_added_to_scenario(reports, name)] == [added]
     added.unlink()
 
 

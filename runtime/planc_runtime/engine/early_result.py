@@ -42,7 +42,7 @@ def adopt(ahead: RunAhead, output: Path) -> EarlyResult:
         error, printed = ahead.await_end()
         if source.exists():
             has_changed = files.rewrite_paths()
-            files.publish()
+            has_changed |= bool(files.publish())
     print(printed, end="")
     if is_stop_held() and not ahead.result.exists():
         raise KeyboardInterrupt

@@ -1,6 +1,12 @@
 """The files with the results of a run, as they are written into its private folder."""
 
 from planc_runtime.engine.judge.docket import Docket
+from planc_runtime.engine.node_data import (
+    DATA,
+    crowds_out_results,
+    left_out_remark,
+    remove_deep_folders,
+)
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.record.stored_record import write_record
 from planc_runtime.engine.scenario_folder import (
@@ -19,15 +25,20 @@ def write_run(
 ) -> FinishedRun:
     """Leave the folder ready to be published, and return the run as it is stored there."""
     summary, notes, folder = run.summary, run.notes, work.path
+    # Only the logs of a further stack are kept, so its data need not be searched for secrets.
+    if summary.verdict is ScenarioVerdict.PASSED or options.stack > 1:
+        remove_data(folder)
     with writing(folder):
+        # What the nodes have left is no result, and must not keep one from being stored.
+        if crowds_out_results(folder):
+            remove_data(folder)
+            summary.remarks.append(left_out_remark(DATA))
+        summary.remarks += remove_deep_folders(folder)
         summary.write(folder)
         if not (options.verdict_only and summary.verdict is ScenarioVerdict.PASSED):
             write_record(notes.docket.record, folder)
     # The notes outlive the run, and must not keep its history in memory.
     notes.docket, notes.provisional = Docket(), []
-    # Only the logs of a further stack are kept, so its data need not be searched for secrets.
-    if summary.verdict is ScenarioVerdict.PASSED or options.stack > 1:
-        remove_data(folder)
     was_masked = mask_run(folder, notes)
     if coverage is not None:
         # The record has no secrets, and a redacted path would no longer name its file.

@@ -8,10 +8,12 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from planc_host.atomic_files import discard
 from planc_host.output_folders import file_name
 from planc_host.private_folders import SCRATCH_VARIABLE, parent_of_private_folders
-from planc_host.scenario_files import own_entries
 from planc_host.system_calls.paths import IGNORES_LETTER_CASE
+from planc_host.written_files.changes import move_listed, remove_listed
+from planc_host.written_files.listing import announce, listed_below
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.entities import Plan
@@ -51,12 +53,10 @@ def writing(path: Path) -> Iterator[None]:
 
 
 def reset_folder(folder: Path) -> None:
-    """Create an empty folder. Raises CannotRun if that fails."""
+    """Create a folder without the files of earlier runs. Raises CannotRun if that fails."""
     with writing(folder):
-        if folder.exists():
-            _unlink_many_files(folder)
-            shutil.rmtree(folder)
-        (folder / "logs").mkdir(parents=True)
+        _remove_run(folder)
+        (folder / "logs").mkdir(parents=True, exist_ok=True)
 
 
 class RunFolders:
@@ -73,7 +73,7 @@ class RunFolders:
         if number:
             with writing(self.top):
                 self._set_aside()
-                (self.top / "logs").mkdir()
+                (self.top / "logs").mkdir(exist_ok=True)
         else:
             reset_folder(self.top)
         self.names.append(f"{kind}-{number + 1}" if kind in self.names else kind)
@@ -87,20 +87,18 @@ class RunFolders:
                 self._set_aside()
             for number, name in enumerate(self.names):
                 if number != main and number not in subfolders:
-                    _unlink_many_files(self.top / name)
-                    shutil.rmtree(self.top / name)
+                    _remove_run(self.top / name)
             if main != latest:
-                for each in [*(source := self.top / self.names[main]).iterdir()]:
-                    each.rename(self.top / each.name)
-                source.rmdir()
+                move_listed(self.top / self.names[main], self.top)
             for number, name in subfolders.items():
-                (self.top / self.names[number]).rename(self.top / name)
+                if name != self.names[number]:
+                    move_listed(self.top / self.names[number], self.top / name)
 
     def _set_aside(self) -> None:
-        entries = [each for each in own_entries(self.top) if each.name not in self.names]
-        (target := self.top / self.names[-1]).mkdir()
+        entries = [each for each in self.top.iterdir() if each.name not in self.names]
+        (target := self.top / self.names[-1]).mkdir(exist_ok=True)
         for each in entries:
-            each.rename(target / each.name)
+            move_listed(each, target / each.name)
 
 
 @contextmanager
@@ -125,17 +123,23 @@ def copy_plan(plan: Plan, folder: Path) -> None:
     """Copy the plan into the scenario folder, because it may change before the report is read."""
     module = Path(plan.location.file) if plan.location else Path.cwd() / "module.py"
     with suppress(OSError):
+        announce(folder / "source.plan")
         shutil.copyfile(project_root(module, plan.source) / plan.source, folder / "source.plan")
 
 
 def remove_data(folder: Path) -> None:
     """Remove the nodes' data of a scenario that passed, ignoring errors."""
     _unlink_many_files(folder / "data")
-    shutil.rmtree(folder / "data", ignore_errors=True)
+    discard(folder / "data")
+
+
+def _remove_run(folder: Path) -> None:
+    _unlink_many_files(folder)
+    remove_listed(folder)
 
 
 def _unlink_many_files(top: Path) -> None:
-    """Remove the files of large folders concurrently, and leave the rest to the caller.
+    """Remove planc's files of large folders concurrently, and leave the rest to the caller.
 
     A file that was synced may wait for the disk when it is removed, and a database has thousands.
     """
@@ -149,6 +153,7 @@ def _unlink_many_files(top: Path) -> None:
             if len(names) >= _MANY_FILES:
                 from concurrent.futures import ThreadPoolExecutor
 
+                own = filter(listed_below(parent), names)
                 # RuntimeError means that the host allows no further thread.
                 with suppress(RuntimeError), ThreadPoolExecutor(_THREADS) as threads:
-                    threads.map(unlink, [os.path.join(parent, each) for each in names])
+                    threads.map(unlink, [os.path.join(parent, each) for each in own])

@@ -12,7 +12,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from planc_host import optional_parts, scenario_files
+from planc_host import optional_parts
 from planc_host.forked_call import in_parent
 from planc_host.held_stops import allowing_stops, hold_interrupt, hold_stops, is_stop_held
 from planc_host.platform_support import with_backend
@@ -76,7 +76,6 @@ def run_once(
     """
     plan, clusters = config.declaration.plan, config.declaration.clusters
     with writing(config.output):
-        scenario_files.begin(config.output)
         write_masked(summary, config.output)
         copy_plan(plan, config.output)
     has_other_user = any(each.service.user for cluster in clusters for each in cluster.members)
@@ -96,8 +95,8 @@ def _run_in(
     finally:
         config.builds.release()
         # A run that could not write and mask its files leaves them in the private folder.
-        if work.is_ready:
-            work.publish()
+        remarks = work.publish() if work.is_ready else []
+    run.summary.remarks += remarks
     if not is_stop_held():
         remember_broken_load(config, parameters, run.summary, run.notes)
         remember_openings(config, parameters, run.summary, run.notes)

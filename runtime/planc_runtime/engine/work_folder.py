@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import json
 import os
 import shutil
@@ -12,12 +13,16 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc_host import scenario_files
+from planc_host.atomic_files import write_atomically
 from planc_host.output_folders import COVERAGE
 from planc_host.private_folders import parent_of_private_folders, private_folder
+from planc_host.written_files.changes import discard_listed
+from planc_host.written_files.listing import announce_copy
+from planc_runtime.engine.node_data import DATA, crowds_out_results, is_disk_full, left_out_remark
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.results.redaction import RECORD
 from planc_runtime.results.summary import FILE_NAME as SUMMARY
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 _FILES_WITH_PATHS = (SUMMARY, RECORD, "events.jsonl", f"{COVERAGE}/**/*.json")
 """Logs keep their text, because other files have offsets into them."""
@@ -48,15 +53,49 @@ class WorkFolder:
     def is_ready(self) -> bool:
         return (self.path / _READY).exists()
 
-    def publish(self) -> None:
-        """Move the files to the output folder. They must be sealed. Raises CannotRun."""
+    def publish(self) -> list[str]:
+        """Move the sealed files to the output folder, and return the remarks on what did not fit.
+
+        Only a pass needs all of its files. Raises CannotRun.
+        """
         with writing(self.output):
             (self.path / _READY).unlink(missing_ok=True)
-            scenario_files.announce(self.output, self.path)
-            names = (each for each in os.listdir(self.path) if each != scenario_files.LIST)
+            announce_copy(self.path, self.output)
+            names = sorted(set(os.listdir(self.path)) - {SUMMARY}, key=_rank)
+            stored = [name for name in names if self._fits(name)]
             # The summary comes last, so that a verdict always has its evidence.
-            for name in sorted(names, key=lambda each: each == SUMMARY):
-                _move(self.path / name, self.output / name)
+            while True:
+                remarks = [left_out_remark(each) for each in names if each not in stored]
+                try:
+                    self._publish_summary(remarks)
+                except OSError as error:
+                    if not (is_disk_full(error) and stored):
+                        raise
+                    discard_listed(self.output / stored.pop())
+                else:
+                    return remarks
+
+    def _fits(self, name: str) -> bool:
+        """Move an entry, or else leave nothing of it in the output folder."""
+        try:
+            _move(self.path / name, self.output / name)
+            if name != DATA or not crowds_out_results(self.output):
+                return True
+        except OSError as error:
+            if not is_disk_full(error):
+                raise
+        discard_listed(self.output / name)
+        return False
+
+    def _publish_summary(self, remarks: list[str]) -> None:
+        if remarks:
+            summary = ScenarioSummary.read(self.path)
+            if summary.verdict is ScenarioVerdict.PASSED:
+                raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+            summary.remarks += remarks
+            summary.write(self.output)
+        elif (self.path / SUMMARY).exists():
+            write_atomically(self.output / SUMMARY, (self.path / SUMMARY).read_text("utf-8"))
 
     def _rewrite(self, file: Path) -> bool:
         output = self.output.absolute()
@@ -79,6 +118,11 @@ def work_folder(output: Path, *, is_passable: bool) -> Iterator[WorkFolder]:
             path = top / output.parent.name / output.name
             (path / "logs").mkdir(parents=True)
         yield WorkFolder(path, top / "data", output)
+
+
+def _rank(name: str) -> tuple[bool, bool, str]:
+    """Order the entries of a run by how much its verdict needs them."""
+    return name == DATA, name not in (RECORD, "history.jsonl"), name
 
 
 def _in_json(path: Path, is_ascii: bool) -> bytes:

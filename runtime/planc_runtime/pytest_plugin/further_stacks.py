@@ -6,7 +6,6 @@ Only the logs of its nodes remain, in the scenario's folder.
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, replace
@@ -15,6 +14,7 @@ from tempfile import TemporaryDirectory
 
 import pytest
 
+from planc_host.written_files.changes import discard_listed, move_listed
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.stack_pool import StackEnd, StackPool, required_stacks
 from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -115,7 +115,7 @@ class FurtherStacks:
         for options in self._ended:
             folder = folder_of(self._item, options)
             with suppress(OSError):
-                shutil.move(folder / "logs", folder_of(self._item) / f"stack-{options.stack}")
-            shutil.rmtree(folder, ignore_errors=True)
+                move_listed(folder / "logs", folder_of(self._item) / f"stack-{options.stack}")
+            discard_listed(folder)
             with suppress(OSError):
                 folder.parent.rmdir()

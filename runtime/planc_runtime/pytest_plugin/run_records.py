@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
+from planc_host.written_files.changes import discard_listed, move_listed
 from planc_runtime.backend_support.file_reads import may_have_been_read
 from planc_runtime.backend_support.seat import Cause, Seat
 from planc_runtime.engine.options import Options
@@ -126,9 +126,8 @@ class RunRecord:
         self.remark(f"this run does not count, because {reason}")
         with suppress(OSError):
             if not self._discarded:
-                shutil.rmtree(self._kept, ignore_errors=True)
-            self._kept.mkdir(parents=True, exist_ok=True)
-            shutil.move(self._folder, self._kept / run.folder)
+                discard_listed(self._kept)
+            move_listed(self._folder, self._kept / run.folder)
         self._discarded.append(run)
 
     def attach_discarded(self) -> None:
@@ -139,7 +138,7 @@ class RunRecord:
         with suppress(OSError):
             self._folder.mkdir(parents=True, exist_ok=True)
             for run in runs:
-                shutil.move(self._kept / run.folder, self._folder / run.folder)
+                move_listed(self._kept / run.folder, self._folder / run.folder)
             self._kept.rmdir()
         if summary := self.summary:
             summary.discarded_runs = runs
@@ -167,7 +166,7 @@ class RunRecord:
         """Remove all runs, so that the scenario counts as not run."""
         self._discarded = []
         for folder in (self._folder, self._kept):
-            shutil.rmtree(folder, ignore_errors=True)
+            discard_listed(folder)
 
     def _write(self, summary: ScenarioSummary) -> None:
         with suppress(OSError):

@@ -10,7 +10,6 @@ from __future__ import annotations
 import json
 import os
 import select
-import shutil
 import signal
 import struct
 import sys
@@ -30,6 +29,7 @@ from planc_host.forked_call import INTERRUPT
 from planc_host.host_load import HostLoad
 from planc_host.startup_tuning import resume_collections
 from planc_host.system_calls.processes import STOP_SIGNALS
+from planc_host.written_files.changes import discard_listed
 from planc_runtime.backends.sim.backend import SimBackend
 from planc_runtime.lanes import Lane
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
@@ -224,7 +224,7 @@ def _run(item: pytest.Function, output: IO[str]) -> str | None:
 
 
 def _discard(item: pytest.Function) -> None:
-    shutil.rmtree(folder_of(item), ignore_errors=True)
+    discard_listed(folder_of(item))
 
 
 def _is_plain_simulation(item: pytest.Function) -> bool:

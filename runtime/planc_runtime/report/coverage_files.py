@@ -13,8 +13,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 from planc_formats.git_blob_hashes import blob_hash
-from planc_host.atomic_files import remove_tree, write_atomically
+from planc_host.atomic_files import write_atomically
 from planc_host.system_calls.paths import bytes_or_empty
+from planc_host.written_files.changes import remove_listed
 from planc_runtime.report import coverage_formats, html
 from planc_runtime.report.code_coverage import RunCoverage
 from planc_runtime.report.model import RunReport
@@ -86,7 +87,7 @@ def write_coverage(run: RunReport, coverage: RunCoverage) -> None:
 def _write_pages(
     folder: Path, title: str, coverage: Coverage, paths: list[str], scenarios: Scenarios
 ) -> None:
-    remove_tree(folder)
+    remove_listed(folder)
     pages, faults = {path: _page_name(path) for path in paths}, coverage.only_with_faults or {}
     unloaded = set(coverage.unloaded)
     rows = {

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from planc_host.source_changes import changed_files
 from planc_host.source_snapshot import SourceSnapshot
+from planc_host.written_files.changes import move_listed
 from planc_runtime.report.model import RunReport, ScenarioReport
 from planc_runtime.report.plain_text import in_short
 from planc_runtime.report.results_reader import SCENARIOS, read_run
@@ -185,8 +186,7 @@ def _case(test: str) -> str:
 def _move(folder: str, source: Path, target: Path) -> None:
     """Move the folder of a scenario. A result that was stale before has none."""
     if (source / folder).is_dir():
-        (target / folder).parent.mkdir(parents=True, exist_ok=True)
-        (source / folder).rename(target / folder)
+        move_listed(source / folder, target / folder)
 
 
 def _changes_since_last_run(reports: Path, now: SourceSnapshot) -> list[str] | None:

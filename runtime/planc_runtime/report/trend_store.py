@@ -19,6 +19,7 @@ from itertools import islice
 from pathlib import Path
 
 from planc_formats.migrations import upgrade_trends
+from planc_host.written_files.listing import announce_all
 from planc_runtime.report.model import PlanReport
 from planc_runtime.report.run_measurements import (
     Key,
@@ -130,6 +131,7 @@ def record_runs(
     # A run under a control is neither stored nor compared, because it measures a deliberate defect.
     real = [plan for plan in plans if not any(each.summary.control for each in plan.scenarios)]
     try:
+        announce_all(reports, (FILE, f"{FILE}-journal"))
         with contextlib.closing(sqlite3.connect(reports / FILE, timeout=LOCK_TIMEOUT)) as db:
             _add(db, real, new_baseline, continued)
             upgrade_trends(db)

@@ -17,7 +17,8 @@ from typing import Any
 from pydantic import Field
 
 from planc_formats.migrations import MANIFESTS
-from planc_host.atomic_files import remove_tree, write_atomically
+from planc_host.atomic_files import write_atomically
+from planc_host.written_files.changes import remove_listed
 from planc_runtime.results import quality_gate_results
 from planc_runtime.results.json_record import Record, find_record, write_record
 from planc_runtime.results.write_errors import check_writable, explain_write_errors
@@ -193,7 +194,7 @@ def begin_run(reports: Path, plans: Iterable[str], *, new_baseline: bool = False
     with explain_write_errors(reports):
         check_writable(reports)
         for name in RUN_OUTPUTS:
-            remove_tree(reports / name)
+            remove_listed(reports / name)
         write_manifest(reports, RunManifest(plans=keys, new_baseline=new_baseline))
         for key in keys:
             clear_plan(reports, key)
@@ -287,7 +288,7 @@ def record_not_started(reports: Path, plans: Iterable[str], reason: str) -> None
 def discard_earlier_results(reports: Path) -> None:
     """Remove what a run with `--lf` has set aside."""
     with explain_write_errors(reports):
-        remove_tree(reports / EARLIER)
+        remove_listed(reports / EARLIER)
 
 
 def clear_plan(reports: Path, key: str) -> None:
@@ -296,7 +297,7 @@ def clear_plan(reports: Path, key: str) -> None:
     if not folder.resolve().is_relative_to(reports.resolve()) or folder == reports:
         return
     for name in PLAN_OUTPUTS:
-        remove_tree(folder / name)
+        remove_listed(folder / name)
 
 
 def line_number(location: str) -> int:

@@ -14,6 +14,7 @@ from pathlib import Path
 
 from planc_host.atomic_files import write_atomically
 from planc_host.report_dir_lock import ReportDir, finished_private_dirs
+from planc_host.written_files.listing import announce, announce_copy
 from planc_runtime.results.manifest import (
     PLAN_OUTPUTS,
     RunManifest,
@@ -42,6 +43,7 @@ def merge_concurrent_runs(directory: ReportDir) -> None:
         plans = (read_manifest(side) or RunManifest()).plans
         claim_for_run(directory.reports, outputs_of_run(plans))
         with suppress(FileNotFoundError):
+            announce(directory.reports / _LOG)
             os.replace(side / _LOG, directory.reports / _LOG)
         replace_run(directory.reports, [side])
 
@@ -86,8 +88,11 @@ def _copy_plan(source: Path, target: Path, plan: str) -> None:
         old, new = source / plan / name, target / plan / name
         # A node may have created files that this process cannot read. They are skipped.
         with suppress(shutil.Error, FileNotFoundError):
+            announce_copy(old, new)
             if old.is_dir():
-                shutil.copytree(old, new, symlinks=True, copy_function=_link_or_copy)
+                shutil.copytree(
+                    old, new, symlinks=True, copy_function=_link_or_copy, dirs_exist_ok=True
+                )
             else:
                 _link_or_copy(old, new)
     for scenario in (target / plan).glob("scenarios/*"):

@@ -10,9 +10,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-from planc_host import written_files
 from planc_host.system_calls.paths import relative_path
-from planc_host.written_files import ForeignFileError, Output
+from planc_host.written_files import claims
+from planc_host.written_files.claims import ForeignFileError
+from planc_host.written_files.signatures import Output
 from planc_runtime.errors import CannotRun
 from planc_runtime.results.manifest import EARLIER, FILE_NAME, PLAN_OUTPUTS, RUN_OUTPUTS
 from planc_runtime.results.write_errors import explain_write_errors
@@ -54,7 +55,7 @@ def outputs_of_run(plans: Iterable[str]) -> list[Output]:
 def claim_for_run(reports: Path, outputs: Sequence[Output], option: str = OPTION) -> None:
     """Claim outputs until the lock of the directory is released. Raises CannotRun."""
     with _explained(reports, option):
-        written_files.claim(reports, outputs, ends_with_lock=True)
+        claims.claim(reports, outputs, ends_with_lock=True)
 
 
 @contextmanager
@@ -63,11 +64,11 @@ def replacing_outputs(
 ) -> Iterator[None]:
     """Claim outputs for the duration of the block. Raises CannotRun."""
     with _explained(reports, option):
-        written_files.claim(reports, outputs)
+        claims.claim(reports, outputs)
     try:
         yield
     finally:
-        written_files.record(reports, outputs)
+        claims.record(reports, outputs)
 
 
 @contextmanager

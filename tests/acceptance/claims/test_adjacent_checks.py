@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import json
 import re
 from pathlib import Path
 
@@ -124,11 +125,15 @@ def test_a_secret_that_a_failure_quotes_has_one_number(
         assert set(re.findall(r"\*(\d+)\*", text)) == {"1"}, name
 
 
-def test_a_folder_without_a_record_is_checked_by_its_history(
+def test_a_folder_of_a_release_without_records_is_checked_by_its_history(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     run(tmp_path, "expect history is linearizable", ON_N3, broken=False)
     (folder_of(tmp_path) / "record.jsonl").unlink()
+    assert recheck.main([str(folder_of(tmp_path))]) == 2
+    summary = json.loads((path := folder_of(tmp_path) / "summary.json").read_text())
+    del summary["whole_lists"]
+    path.write_text(json.dumps(summary))
 
     assert recheck.main([str(folder_of(tmp_path))]) == 0
     assert "has no record.jsonl" in capsys.readouterr().out

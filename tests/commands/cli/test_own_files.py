@@ -13,7 +13,7 @@ import pytest
 
 from planc.execution.runner.report_pipeline import RunReports
 from planc.optional.runner_image import builder
-from planc_host import scenario_files, written_files
+from planc_host.written_files import claims, listing
 from planc_runtime.engine.scenario_folder import RunFolders
 from planc_runtime.errors import CannotRun
 from planc_runtime.report.__main__ import main as render_again
@@ -72,7 +72,7 @@ def test_a_file_in_the_way_stops_the_command(demo, planc, command, name):
     assert f"would replace `{path}`" in done.err
     assert ("planc.yaml" if "hunt" in name else "--reports DIR") in done.err
     left = {each.name for each in Path("reports").rglob("*") if each.is_file()}
-    assert left - {written_files.LOCK} == {path.name}
+    assert left - {listing.LOCK} == {path.name}
 
 
 @pytest.mark.only_on("Linux")
@@ -141,6 +141,7 @@ def test_the_report_of_another_host_may_be_unpacked_over_one_s_own(project, plan
 
 def test_what_a_killed_run_has_left_is_replaced(project, planc):
     claim_for_run(Path("reports"), outputs_of_run(["small"]))
+    listing.announce(Path("reports", SCENARIO, "events.jsonl"))
     left = put(f"{SCENARIO}/events.jsonl")
 
     assert planc("run").status == 0
@@ -161,7 +162,7 @@ def test_a_file_that_is_added_to_claimed_results_survives(project, planc, monkey
     names = (f"{SCENARIO}/notes.txt", f"{SCENARIO}/logs/notes.log", "small/scenarios/list.txt")
     paths = [put(name) for name in (*names, f"{SCENARIO}/mine/notes.txt")]
     if has_ended:
-        written_files.record(Path("reports"))
+        claims.record(Path("reports"))
 
     while paths:
         done = planc("run")
@@ -182,9 +183,9 @@ def test_a_scenario_that_is_kept_after_a_kill_survives(project, planc, monkeypat
 
 
 def test_a_file_in_the_folder_of_a_running_scenario_stays_there(project):
+    claim_for_run(Path("reports"), outputs_of_run(["small"]))
     folders = RunFolders(Path("reports", SCENARIO))
     folders.begin("stress")
-    scenario_files.begin(folders.top)
     note = put(f"{SCENARIO}/notes.txt")
 
     folders.keep(folders.begin("declared"), {})

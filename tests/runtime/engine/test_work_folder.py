@@ -53,6 +53,14 @@ def test_only_the_folders_of_killed_runs_are_removed(output):
         assert (living.exists(), abandoned.exists()) == (True, False)
 
 
+def test_a_folder_that_has_lost_its_lock_file_is_removed_too(output):
+    abandon(output).with_suffix(".lock").unlink()
+
+    remove_abandoned_folders()
+
+    assert os.listdir(parent_of_private_folders()) == []
+
+
 def test_a_run_gets_the_path_of_a_killed_one_but_not_of_a_living_one(output):
     abandoned = abandon(output)
 

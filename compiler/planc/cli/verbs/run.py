@@ -65,7 +65,7 @@ if TYPE_CHECKING:
     from planc.config.schema import Gates
     from planc.execution.impact.line_coverage_store import RunConditions
     from planc.pipeline import Result
-    from planc_host.written_files import Output
+    from planc_host.written_files.signatures import Output
     from planc_runtime.results.progress_messages import ScenarioResult
 
 

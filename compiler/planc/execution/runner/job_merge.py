@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import os
-import shutil
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -18,6 +17,8 @@ from planc.execution.runner.report_dir import LOG, as_usage_error
 from planc.execution.runner.result import NO_TESTS, RunProgress, RunResult
 from planc.execution.runner.source_comparison import require_same_sources
 from planc_host.source_snapshot import SourceSnapshot
+from planc_host.written_files.changes import copy_listed
+from planc_host.written_files.listing import announce
 from planc_runtime.report import WORST_FIRST, read_run
 from planc_runtime.results.manifest import (
     DID_NOT_RUN,
@@ -93,9 +94,10 @@ def merge_jobs(parts: Sequence[JobFolder], reports: Path) -> RunResult:
         write_manifest(reports, RunManifest(because="the merge of the jobs did not finish"))
         for part in parts:
             for name in part.job.scenarios:
-                shutil.copytree(part.path / name, reports / name, symlinks=True, ignore=_unreadable)
+                copy_listed(part.path / name, reports / name, _unreadable)
                 relocate_paths(reports / name, _in_json(part.job.reports), _in_json(str(reports)))
         logs = (each.path / LOG for each in parts)
+        announce(reports / LOG)
         (reports / LOG).write_bytes(b"".join(each.read_bytes() for each in logs if each.is_file()))
         write_manifest(reports, manifest)
     progress = RunProgress(

@@ -18,6 +18,7 @@ from planc.execution.runner.report_dir import LOG, as_usage_error
 from planc.execution.runner.request import RunRequest
 from planc.execution.runner.result import NO_TESTS, RunResult, combine, record_errors
 from planc.project.project import Compiled, Project
+from planc_host.written_files.listing import announce
 from planc_runtime.results.manifest import DID_NOT_RUN, PhaseSummary, read_manifest, record_phases
 from planc_runtime.results.progress_messages import OK_VERDICTS
 
@@ -120,6 +121,7 @@ def run_phases(
             elif reason := _stop_reason(verdict, last, request):
                 stop_reason = f"{label} {reason}"
     with suppress(OSError):
+        announce(request.reports / LOG)
         (request.reports / LOG).write_bytes(b"".join(logs))
     result = combine(results)
     if result.progress.expected is not None:

@@ -12,7 +12,8 @@ from typing import IO
 from planc.errors import UsageError
 from planc_host.report_dir_lock import ReportDir
 from planc_host.system_calls.paths import relative_path
-from planc_host.written_files import Output
+from planc_host.written_files.listing import announce
+from planc_host.written_files.signatures import Output
 from planc_runtime.errors import PlancError
 from planc_runtime.results.report_outputs import OPTION, claim_for_run, replacing_outputs
 from planc_runtime.session_request import SessionRequest
@@ -60,6 +61,7 @@ def open_log(reports: Path) -> IO[bytes]:
     """Open the file for pytest's own output. Raises UsageError if it cannot be written."""
     with _writing(reports):
         reports.mkdir(parents=True, exist_ok=True)
+        announce(reports / LOG)
         return (reports / LOG).open("wb")
 
 
@@ -77,6 +79,7 @@ def request_file(request: SessionRequest) -> Iterator[Path]:
     """Write a request into its report directory for the duration of the block."""
     path = request.reports.absolute() / _REQUEST
     with _writing(request.reports):
+        announce(path)
         request.write(path)
     try:
         yield path

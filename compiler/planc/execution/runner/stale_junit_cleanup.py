@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-from planc_host.written_files import is_own
+from planc_host.written_files.claims import is_own
 from planc_runtime.results.report_outputs import pages_of
 from planc_runtime.results.run_summary import read_plan_source
 

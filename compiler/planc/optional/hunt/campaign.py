@@ -4,7 +4,6 @@ them fail, and writes the reports.
 
 from __future__ import annotations
 
-import shutil
 import time
 from collections.abc import Collection, Sequence
 from contextlib import ExitStack, closing, suppress
@@ -37,6 +36,7 @@ from planc.optional.hunt.trials.trial_executor import TrialExecutor, local_execu
 from planc.project.project import Project
 from planc_host.atomic_files import write_atomically
 from planc_host.platform_support import with_backend
+from planc_host.written_files.changes import discard_listed
 
 DEFAULT_SECONDS = 600.0
 """The duration of a hunt that has neither a time limit nor a schedule limit."""
@@ -127,7 +127,7 @@ class Hunt:
         # The reports of an earlier hunt must not outlast one that is killed.
         with suppress(OSError):
             report.unlink()
-        shutil.rmtree(folder, ignore_errors=True)
+        discard_listed(folder)
         stats = self._search(observer, unresolved, progress)
         if self._corpus is not None:
             self._corpus.add(self._request.seed, stats, target, progress)

@@ -15,6 +15,7 @@ from planc.optional.live.channel import Channel
 from planc.optional.live.loopback_port import LOOPBACK
 from planc.optional.live.statement_compiler import CompileError, StatementCompiler
 from planc_host.atomic_files import write_atomically
+from planc_host.written_files.listing import announce
 from planc_runtime.optional.remote.protocol import Message
 from planc_runtime.optional.remote.tunnel import Contact, HeldNode
 from planc_vocabulary.port_selection import port_number
@@ -217,5 +218,7 @@ class HeldCluster:
         if (path := self.log_of(node).resolve()).is_relative_to(self._reports.resolve()):
             with suppress(OSError):
                 path.parent.mkdir(parents=True, exist_ok=True)
+                if not path.exists():
+                    announce(path)
                 with path.open("a", encoding="utf-8", newline="") as file:
                     file.write(text)

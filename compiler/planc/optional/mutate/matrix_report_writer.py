@@ -10,6 +10,7 @@ from typing import Any
 from junit_xml import TestSuite
 
 from planc_host.atomic_files import write_atomically
+from planc_host.written_files.changes import remove_listed
 from planc_runtime.results import junit_xml_serializer
 
 _FILES = ("matrix.json", "matrix.md", junit_xml_serializer.FILE_NAME)
@@ -30,7 +31,7 @@ def write_matrix(
 def remove_matrix(folder: Path) -> None:
     """Remove the reports of an earlier run, which must not outlast a run that is cut off."""
     for name in _FILES:
-        (folder / name).unlink(missing_ok=True)
+        remove_listed(folder / name)
 
 
 def findings_and_notes(findings: Iterable[str], notes: Iterable[str]) -> Iterator[str]:
@@ -47,4 +48,4 @@ def remove_run_junit(folder: Path, keep: Path | None = None) -> None:
     """
     for path in folder.glob(f"*/**/{junit_xml_serializer.FILE_NAME}"):
         if path.parent != keep:
-            path.unlink(missing_ok=True)
+            remove_listed(path)

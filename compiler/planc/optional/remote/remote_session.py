@@ -24,6 +24,7 @@ from planc.execution.runner.pytest_supervisor import PYTEST
 from planc.execution.runner.request import RunRequest
 from planc_host.platform_support import WINDOWS, host_system
 from planc_host.system_calls.processes import KILL
+from planc_host.written_files.listing import announce
 from planc_runtime.optional.remote import protocol
 from planc_runtime.report import analyze, render
 from planc_runtime.results import manifest, progress_messages
@@ -137,6 +138,8 @@ class RemoteSession:
         """Store a part of a file."""
         if (target := self._target_of(PurePosixPath(message.fields["path"]))) is None:
             return
+        if message.fields["first"]:
+            announce(target)
         if target == self.request.reports / manifest.FILE_NAME and not self._begun:
             self._begin(target, message)
             return
@@ -148,7 +151,7 @@ class RemoteSession:
     def _begin(self, target: Path, message: protocol.Message) -> None:
         """Remove the earlier results of the session's plans, when its manifest has arrived."""
         request = self.request
-        protocol.store_chunk(message, received := target.with_name(".received.json"))
+        protocol.store_chunk(message, received := target.with_name(".planc-received.json"))
         if message.fields["last"]:
             plans = json.loads(received.read_bytes())["plans"]
             prepare = manifest.continue_run if request.phase > 1 else manifest.begin_run

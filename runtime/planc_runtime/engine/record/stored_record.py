@@ -20,6 +20,7 @@ from planc_runtime.engine.record.claims import Look
 from planc_runtime.engine.record.entries import Entry
 from planc_runtime.engine.record.facts import Fact
 from planc_runtime.engine.record.run_record import RunRecord
+from planc_runtime.history import session_links
 from planc_runtime.history.jsonl import SURROGATE_ERRORS, encode, of_row, plain_value
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Verdict
@@ -27,6 +28,9 @@ from planc_runtime.interfaces.exact_json import json_text, parse_json
 from planc_runtime.results.redaction import RECORD
 from planc_vocabulary.format_versions import RUN_RECORD, require_known
 
+HISTORY = "history.jsonl"
+COUNTED = {"lines": RECORD, "operations": HISTORY, "links": session_links.FILE_NAME}
+"""The keys under which the first line of a record states the number of lines in each file."""
 _OPERATION = "row-of-history"
 _ACCOUNTS: dict[type, set[str]] = {
     Verdict: {"evidence", "examples", "further", "witness", "remarks"},
@@ -36,10 +40,12 @@ _ACCOUNTS: dict[type, set[str]] = {
 
 
 def write_record(record: RunRecord, folder: Path) -> None:
-    """Raises OSError."""
+    """The history must have been written. Raises OSError."""
+    lengths = {key: count_lines(folder / name) for key, name in COUNTED.items()}
+    header = {"version": RUN_RECORD, **lengths, "lines": 1 + len(record.entries)}
     rows = ({"type": _name_of(type(each)), **_plain(each)} for each in record.entries)
     with (folder / RECORD).open("w", encoding="utf-8", errors=SURROGATE_ERRORS) as file:
-        for row in chain([{"version": RUN_RECORD}], rows):
+        for row in chain([header], rows):
             file.write(
                 json_text(row, ensure_ascii=False, separators=(",", ":"), default=plain_value)
                 + "\n"
@@ -57,6 +63,14 @@ def read_entries(folder: Path) -> Iterator[Entry]:
                 yield _adapter(kinds[row["type"]]).validate_python(row)
             except KeyError, TypeError, ValueError:
                 raise ValueError(f"line {number} of {RECORD} is no entry of a record") from None
+
+
+def count_lines(path: Path) -> int:
+    """Count only whole lines. A missing file has none. Raises OSError."""
+    if not path.exists():
+        return 0
+    with path.open("rb") as file:
+        return sum(chunk.count(b"\n") for chunk in iter(lambda: file.read(1 << 20), b""))
 
 
 def _name_of(kind: type) -> str:

@@ -6,10 +6,11 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from planc_runtime.engine.judge.docket import Docket
+from planc_runtime.engine.record.completeness import require_whole
 from planc_runtime.engine.record.entries import Closed, Comparable, Entry, Examined
 from planc_runtime.engine.record.facts import NodeFacts
 from planc_runtime.engine.record.run_record import history_at
-from planc_runtime.engine.record.stored_record import read_entries
+from planc_runtime.engine.record.stored_record import HISTORY, read_entries
 from planc_runtime.engine.state.run_notes import Accounts, RunNotes
 from planc_runtime.engine.summary.builder import summarize
 from planc_runtime.engine.summary.finished_run import FinishedRun
@@ -17,7 +18,7 @@ from planc_runtime.engine.summary.joint_summary import join
 from planc_runtime.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
-from planc_runtime.results.verdict_rule import Ending, set_verdict
+from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, set_verdict
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 
@@ -33,13 +34,15 @@ _AROUND_THE_RUN = {
 def replay_scenario(folder: Path) -> ScenarioSummary:
     """Return the folder's summary with results and a verdict that do not depend on the stored ones.
 
-    Raises OSError, or ValueError if a file is malformed or from a later release.
+    Raises OSError, or ValueError if a file is cut, missing, malformed or from a later release.
     """
     stored = ScenarioSummary.read(folder)
+    require_whole(folder)
     run = _replay_run(folder, stored)
     summary = run.summary
     if stored.other_run is not None:
         subfolder = folder / stored.other_run.run
+        require_whole(subfolder)
         other = _replay_run(subfolder, ScenarioSummary.read(subfolder))
         summary = join(run, other) if stored.run is Run.STRESS else join(other, run)
     # pytest decides whether a mark on the whole scenario is in effect.
@@ -50,11 +53,14 @@ def replay_scenario(folder: Path) -> ScenarioSummary:
         summary.reasons.append(reason)
         if summary.verdict not in (ScenarioVerdict.FAILED, ScenarioVerdict.ERROR):
             set_verdict(summary, _AROUND_THE_RUN[reason.kind], reason.text)
+    # The scenario may have needed a further run.
+    if stored.verdict is ScenarioVerdict.INTERRUPTED and summary.verdict in AS_EXPECTED:
+        set_verdict(summary, Ending.INTERRUPTED, stored.because)
     return summary
 
 
 def _replay_run(folder: Path, stored: ScenarioSummary) -> FinishedRun:
-    path, docket = folder / "history.jsonl", Docket()
+    path, docket = folder / HISTORY, Docket()
     # A run that has not started has no history.
     operations = History.read_jsonl(path).operations if path.exists() else []
     entries = list(read_entries(folder))

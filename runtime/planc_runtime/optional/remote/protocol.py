@@ -85,7 +85,7 @@ def file_messages(name: str, source: Path, **fields: object) -> Iterator[bytes]:
 
 def store_chunk(message: Message, target: Path) -> None:
     """Append a chunk to a partial file, which replaces `target` after the last chunk."""
-    partial = target.with_name(f".{target.name[:200]}.partial")
+    partial = target.with_name(f".planc-{target.name[:200]}.partial")
     if message.fields["first"]:
         target.parent.mkdir(parents=True, exist_ok=True)
         partial.unlink(missing_ok=True)

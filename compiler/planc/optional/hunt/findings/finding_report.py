@@ -5,7 +5,7 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
-from planc_host.scenario_files import LIST
+from planc_host.written_files.changes import copy_listed, discard_listed
 from planc_runtime.errors import PlancError
 from planc_runtime.results.summary import ScenarioSummary
 
@@ -19,18 +19,18 @@ def render_report(run: Path | None, reports: Path, title: str, replay: str) -> P
 
     if run is None or (summary := ScenarioSummary.find(run)) is None:
         return None
-    shutil.rmtree(reports, ignore_errors=True)
+    discard_listed(reports)
     # The run may have been moved, so its own path need not have the layout of a report.
     folder = reports / summary.plan / "scenarios" / run.name
     try:
         # The data of the nodes can be large, and no report shows it.
-        shutil.copytree(run, folder, symlinks=True, ignore=shutil.ignore_patterns(_NODE_DATA, LIST))
+        copy_listed(run, folder, shutil.ignore_patterns(_NODE_DATA))
         names = {"title": title, "plan_title": title, "replay": replay}
         summary.model_copy(update=names).write(folder)
         return render(analyze(reports)).index
     except OSError, PlancError:
         # The finding is saved already, and a full disk must not keep it from being printed.
-        shutil.rmtree(reports, ignore_errors=True)
+        discard_listed(reports)
         return None
 
 

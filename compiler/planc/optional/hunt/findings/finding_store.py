@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import re
-import shutil
 import textwrap
 import threading
 from collections.abc import Sequence
@@ -25,6 +24,7 @@ from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc_host.atomic_files import write_source
+from planc_host.written_files.changes import discard_listed
 from planc_vocabulary.hunt_faults import FINDING_TITLE_PREFIX
 
 DEFAULT_FOLDER = "found"
@@ -146,7 +146,7 @@ class FindingStore:
         (self._root / path).unlink(missing_ok=True)
 
     def remove_report(self, path: str, number: int) -> None:
-        shutil.rmtree(self.report_folder(path, number), ignore_errors=True)
+        discard_listed(self.report_folder(path, number))
 
     def _folder_for(self, trial: Trial) -> Path:
         return (

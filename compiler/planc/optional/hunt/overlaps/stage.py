@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import math
 import os
-import shutil
 import threading
 from collections.abc import Sequence
 from itertools import count
@@ -18,6 +17,7 @@ from planc.optional.hunt.overlaps.results import NO_TIME
 from planc.optional.hunt.overlaps.scenarios import OverlapScenario
 from planc.optional.hunt.trials.trial_executor import LocalTrialExecutor
 from planc.optional.hunt.trials.trial_runner import TrialRunner
+from planc_host.written_files.changes import discard_listed
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -45,7 +45,7 @@ class OverlapStage:
         self._lock = threading.Lock()
         self._results = runner.stats.overlaps
         self._results.statements = {each.location: [NO_TIME] for each in scenarios}
-        shutil.rmtree(reports, ignore_errors=True)
+        discard_listed(reports)
 
     def step(self) -> bool:
         """Run the next scenario. They take turns, so each gets the time that the others left."""

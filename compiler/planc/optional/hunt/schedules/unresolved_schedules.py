@@ -12,6 +12,8 @@ from planc.execution.runner.report_dir import LOG
 from planc.optional.hunt.plans.plan_printer import print_plan
 from planc.optional.hunt.trials.trial import Trial
 from planc_host.atomic_files import write_atomically
+from planc_host.written_files.changes import discard_listed
+from planc_host.written_files.listing import announce_copy
 
 _MAX_PER_OUTCOME = 20
 _COMMENT_WIDTH = 96
@@ -26,7 +28,7 @@ class UnresolvedSchedules:
         self.counts: Counter[str] = Counter()
         self._lock = threading.Lock()
         if folder is not None:
-            shutil.rmtree(folder, ignore_errors=True)
+            discard_listed(folder)
 
     def add(self, outcome: str, trial: Trial, reason: str, run: Path | None = None) -> Path | None:
         """Save a schedule with the logs and the history of its run, and return their new folder."""
@@ -50,9 +52,10 @@ class UnresolvedSchedules:
 
 
 def _copy_evidence(run: Path, target: Path) -> None:
-    target.mkdir()
+    target.mkdir(exist_ok=True)
     for path in (run / name for name in _EVIDENCE):
+        announce_copy(path, target / path.name)
         if path.is_dir():
-            shutil.copytree(path, target / path.name)
+            shutil.copytree(path, target / path.name, dirs_exist_ok=True)
         elif path.exists():
             shutil.copy(path, target)

@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
@@ -21,6 +20,7 @@ from planc.optional.mutate.controls.results import Results
 from planc.optional.mutate.jobs import mutant_executor, on_all_threads
 from planc.optional.mutate.matrix_report_writer import remove_run_junit
 from planc.project.project import Compiled, Project
+from planc_host.written_files.changes import discard_listed
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.quality_gate_results import GateVerdict
 from planc_vocabulary.controls.argument_parser import SURVEY
@@ -39,7 +39,7 @@ def run_controls(
 ) -> Results:
     """Run the campaign in `base.reports`, with the seed and pytest arguments of `base`."""
     # The results of an earlier campaign must not be mistaken for those of this one.
-    shutil.rmtree(base.reports, ignore_errors=True)
+    discard_listed(base.reports)
     with ExitStack() as stack:
         runner = _BatchRunner(stack, compiled, base, parallelism, log)
         results = run_campaign(runner.run, backends, base.reports)
