@@ -43,7 +43,7 @@ from planc_runtime.pytest_plugin.forked_run import fork, run_capturing
 from planc_runtime.pytest_plugin.project_setup import setup_around
 from planc_runtime.pytest_plugin.scenario_items import declaration_of, may_be_skipped
 from planc_runtime.pytest_plugin.session import Session
-from planc_runtime.results.summary import ScenarioSummary
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.scenario_facts import Feature
 
 _TICKET = struct.Struct("=I")
@@ -116,7 +116,10 @@ class SimulationLanes:
         self.close()
 
     def close(self) -> None:
-        """End the lanes, and remove the runs that would not have begun in sequence."""
+        """End the lanes, and remove the runs that would not have begun in sequence.
+
+        An interrupt of the wait for a result leaves the failures that have been judged.
+        """
         awaited, self._awaited = self._awaited, None
         if self._tickets is None:
             return
@@ -125,8 +128,7 @@ class SimulationLanes:
         while self._lanes:
             if not is_done:
                 for lane in self._lanes.values():
-                    is_awaited = awaited is not None and lane.running is awaited
-                    os.kill(lane.process, INTERRUPT if is_awaited else signal.SIGKILL)
+                    os.kill(lane.process, signal.SIGKILL if awaited is None else INTERRUPT)
             try:
                 while self._lanes:
                     self._receive()
@@ -138,7 +140,7 @@ class SimulationLanes:
             if RESULT_AHEAD in item.stash:
                 del item.stash[RESULT_AHEAD]
             if item in self._ahead and item is not awaited:
-                _discard(item)
+                _discard(item, keeps_failure=awaited is not None)
 
     def _result(self, item: pytest.Function) -> ScenarioSummary:
         print(self._outputs.pop(item), end="")
@@ -223,8 +225,11 @@ def _run(item: pytest.Function, output: IO[str]) -> str | None:
     return None if needs_fallback else ending.output
 
 
-def _discard(item: pytest.Function) -> None:
-    discard_listed(folder_of(item))
+def _discard(item: pytest.Function, *, keeps_failure: bool) -> None:
+    folder = folder_of(item)
+    summary = ScenarioSummary.find(folder) if keeps_failure else None
+    if summary is None or summary.verdict is not ScenarioVerdict.FAILED or summary.known_bug:
+        discard_listed(folder)
 
 
 def _is_plain_simulation(item: pytest.Function) -> bool:

@@ -157,3 +157,16 @@ def test_an_interrupt_stops_the_awaited_scenario_and_discards_later_ones(tmp_pat
     summary = json.loads((folder(tmp_path, 0) / "summary.json").read_text())
     assert summary["verdict"] == "interrupted"
     assert not folder(tmp_path, 1).exists()
+
+
+def test_an_interrupt_keeps_a_failure_that_was_judged_ahead(tmp_path: Path) -> None:
+    write_project(tmp_path, "[0 for _ in iter(int, 1) if False]", "1 / 0")
+    (tmp_path / "cpus.py").write_text(CPUS + SIGN_OF_WAITING)
+    with start(tmp_path, 3) as command:
+        while (
+            not (tmp_path / "waits").exists() or not (folder(tmp_path, 1) / "record.jsonl").exists()
+        ):
+            assert command.poll() is None
+        command.send_signal(signal.SIGINT)
+        command.communicate()
+    assert json.loads((folder(tmp_path, 1) / "summary.json").read_text())["verdict"] == "failed"
