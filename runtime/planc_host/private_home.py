@@ -15,9 +15,11 @@ from pathlib import Path
 from planc_host.atomic_files import discard
 from planc_host.system_calls import locks
 from planc_host.system_calls.processes import user_id
+lazy from planc_host.file_view.changes import with_journals
 
 _DEPTH, _MOST_LINKS = 3, 1000
 """`rmtree` and others treat a link differently, so a folder such as ~/.local/share/app is none."""
+_SQLITE, _MOST_BYTES = b"SQLite format 3", 32 << 20
 _JVM_OPTIONS = ("MAVEN_OPTS", "GRADLE_OPTS")
 """The JVM ignores HOME. It would announce JAVA_TOOL_OPTIONS in the output of every program."""
 
@@ -35,6 +37,7 @@ class PrivateHome:
             return
         self._link_entries(self.real, self.root)
         self._make_upper_folders()
+        self._copy_databases()
         if self.real in project.parents:
             place = self.root / project.relative_to(self.real)
             self.unlink_way(str(place.parent))
@@ -99,6 +102,18 @@ class PrivateHome:
                     pending += sorted(link.iterdir())
                     room -= size
 
+    def _copy_databases(self) -> None:
+        """SQLite resolves links by itself, and would then be refused the real file."""
+        room = _MOST_BYTES
+        for link in (folder / name for folder, _, names in self.root.walk() for name in names):
+            with suppress(OSError):
+                status = os.lstat(original := link.readlink())
+                is_small_file = stat.S_ISREG(status.st_mode) and status.st_size <= room
+                if is_small_file and _is_database(original):
+                    for each in with_journals(str(link)):
+                        self._replace_link(Path(each))
+                    room -= status.st_size
+
     def _original_of(self, path: Path) -> Path | None:
         """Return the real entry for which a path is only a link."""
         try:
@@ -132,6 +147,11 @@ class PrivateHome:
             os.symlink(os.path.join(original, name), os.path.join(folder, name))
         _take_owner(folder, original)
         folder.chmod(stat.S_IMODE(original.stat().st_mode) | stat.S_IRWXU)
+
+
+def _is_database(file: Path) -> bool:
+    with file.open("rb", buffering=0) as content:
+        return content.read(len(_SQLITE)) == _SQLITE
 
 
 def _take_owner(path: Path, original: Path) -> None:

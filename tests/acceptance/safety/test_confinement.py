@@ -1,5 +1,6 @@
 """No real file changes, whichever program of a copy or of planc's own making writes it."""
 
+import asyncio
 import json
 import os
 import re
@@ -7,6 +8,7 @@ import shutil
 import subprocess
 import sys
 import uuid
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -15,6 +17,8 @@ from tests.support import sandboxes
 
 from planc.optional.init.recording.recorded_command import RecordedCommand
 from planc_host.system_calls import landlock
+from planc_runtime.interfaces.backend import HostCommand, Settings
+from planc_runtime.optional.backends.docker.project_files import ProjectFiles
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
 folder, user = sandboxes.folder, sandboxes.user
@@ -37,6 +41,15 @@ except OSError:
     raise
 with open("results.txt", "a") as results:
     results.write("passed\\n")
+"""
+REPORTING_SUITE = """
+import os, urllib.request
+try:
+    outcome = urllib.request.urlopen(os.environ["PLANC_URL"]) and ""
+except OSError:
+    outcome = "<failure/>"
+with open("found.xml", "w") as report:
+    report.write(f'<testsuite><testcase name="site">{outcome}</testcase></testsuite>')
 """
 
 
@@ -62,7 +75,7 @@ def state(folder):
     tops = ("outside", "behind_link", "home/.app", "home/shop/data", "home/shop/named")
     paths = (each for top in tops for each in (folder / top, *(folder / top).rglob("*")))
     return {
-        each: (each.lstat().st_ctime_ns, each.lstat().st_mode, each.is_file() and each.read_text())
+        each: (each.lstat().st_ctime_ns, each.lstat().st_mode, each.is_file() and each.read_bytes())
         for each in paths
     }
 
@@ -99,7 +112,7 @@ def assert_like_plain_host(outcomes, folder):
     assert refusals == {"EACCES", "EXDEV"}
 
 
-@pytest.mark.parametrize("mode", ["redirect", "loopback"])
+@pytest.mark.parametrize("mode", ["redirect", pytest.param("loopback", marks=pytest.mark.nightly)])
 def test_a_node_changes_only_private_files(root, user, mode):
     plan = """
     service job {
@@ -257,3 +270,35 @@ def test_only_the_plans_own_executions_of_a_suite_change_files(root, mode, optio
     if not options:
         assert "1 passed" in output, output
         assert ("cannot tell whether tests" in output) == (mode == "redirect")
+
+
+def test_a_private_command_of_the_docker_backend_is_confined(root, monkeypatch):
+    """The command is executed here, as the backend's server would, so it needs no engine."""
+    monkeypatch.setenv("HOME", str(root.parent))
+    (scenario := root.parents[1] / "scenario").mkdir()
+    before, files = state(root.parents[1]), ProjectFiles(Settings(0, scenario, project=root))
+    with closing(files):
+        asyncio.run(files.private_files())
+        script = ("sh", "-c", f"cd {root} && sh write.sh")
+        command = files.confined(HostCommand(script, scenario / "output", is_private=True))
+
+        printed = subprocess.check_output(command.argv, env=command.env, text=True)
+
+        assert "refused a change of" in files.refusals()[0]
+    assert state(root.parents[1]) == before
+    assert_like_plain_host(outcomes_in(printed), root.parents[1])
+
+
+@pytest.mark.parametrize("mode", ["userns", "redirect"])
+def test_the_report_of_a_private_execution_is_read(root, mode):
+    """The command's status hides the failure, which only its report in the project shows."""
+    (root / "suite.py").write_text(REPORTING_SUITE)
+    plan = f"""{SITE}
+    workload tests on site {{ command "{sys.executable} suite.py" }}
+    scenario "tests" {{ run tests }}
+    """
+
+    output = run(root, None, mode, plan)
+
+    assert "1 passed" in output, output
+    assert "failure" not in (root / "found.xml").read_text()

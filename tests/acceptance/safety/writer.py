@@ -13,10 +13,11 @@ import os
 import random
 import shutil
 import socket
+import sqlite3
 import subprocess
 import sys
 import tempfile
-from contextlib import chdir
+from contextlib import chdir, closing
 from pathlib import Path
 
 
@@ -58,6 +59,14 @@ def write_through_hard_link(folder):
     other.write_text("linked")
 
 
+def insert_row(folder):
+    with closing(sqlite3.connect(folder / "rows.db")) as database:
+        try:
+            database.executescript("create table if not exists t (a); insert into t values (1)")
+        except sqlite3.OperationalError as error:
+            raise PermissionError(errno.EACCES, "sqlite") from error
+
+
 def bind(folder):
     with socket.socket(socket.AF_UNIX) as listener, chdir(folder):
         listener.bind("socket")
@@ -86,6 +95,7 @@ OPERATIONS = {
     "utime": lambda folder: os.utime(folder / "file", (1, 1)),
     "xattr": lambda folder: os.setxattr(folder / "file", "user.note", b"1"),
     "fchmod": through_descriptor(os.O_RDWR, lambda file: os.fchmod(file, 0o600)),
+    "sqlite": insert_row,
     "c_code": write_in_c,
     "child": write_in_child,
 }
@@ -100,6 +110,7 @@ def prepare(place):
     for name in OPERATIONS | BY_READERS:
         (place / name / "empty").mkdir(parents=True)
         (place / name / "file").write_text("mine")
+    insert_row(place / "sqlite")
 
 
 def attempt(operation, folder):

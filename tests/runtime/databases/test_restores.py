@@ -157,12 +157,16 @@ def test_a_sandbox_restores_its_own_copy_of_the_users_file(folder, user):
 
 
 def test_the_users_sqlite_file_is_only_read(folder, monkeypatch):
-    # A copy of the project does not protect the files beside it.
+    # From a copy of the project, a node can create real files in the host's temporary folders.
     monkeypatch.setenv("PLANC_NETWORK_MODE", "redirect")
-    for name in ("soft", "hard"):
-        (folder / name).touch()
-    links = f'setup once "ln -s {folder}/soft soft"\nsetup once "ln {folder}/hard hard"'
-    paths = (folder / "app.db", "DATA/soft", "DATA/hard")
+    real = Path("/var/tmp", folder.name + "-real")
+    links = f"""
+      setup "install -D /dev/null {real}/soft"
+      setup "touch {real}/hard"
+      setup "ln -s {real}/soft soft"
+      setup "ln {real}/hard hard"
+    """
+    paths = (real / "app.db", "DATA/soft", "DATA/hard")
     held = [sqlite("DATA/app.db"), step("hold"), step("only_reads", "the cluster is held")]
     refused = step("only_reads", "may outlast the scenario")
     scenarios = ([sqlite(each), refused] for each in paths)
@@ -185,16 +189,19 @@ def users_postgres(folder):
 
 def test_a_server_on_the_users_data_directory_is_only_read(folder, users_postgres, monkeypatch):
     monkeypatch.setenv("PLANC_NETWORK_MODE", "redirect")
+    # The kernel would refuse the server a directory that was there before.
+    real = Path("/var/tmp", folder.name + "-real")
     service = f"""service own {{
       command "{users_postgres[0]} -h {{node.ip}} -D {{node.data}}/pg"
-      setup once "ln -s {folder}/pg pg"
+      setup "cp -a {folder}/pg {real}"
+      setup "ln -s {real} pg"
       user "postgres"
       ports sql 5432
       ready log "ready to accept connections" within 60s
     }}
     cluster db {{ nodes 1 of own }}
     """
-    steps = [connect(*LOGINS["postgres"]), step("only_reads", f"{folder}/pg may outlast")]
+    steps = [connect(*LOGINS["postgres"]), step("only_reads", f"{real} may outlast")]
     check(folder / "project", service + application(), steps)
 
 
