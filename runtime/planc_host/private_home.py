@@ -41,8 +41,10 @@ class PrivateHome:
         if self.real in project.parents:
             place = self.root / project.relative_to(self.real)
             self.unlink_way(str(place.parent))
-            discard(place)
-            place.symlink_to(copy)
+            # Through a link, this would remove the real project.
+            if place.parent.resolve() == place.parent:
+                discard(place)
+                place.symlink_to(copy)
 
     def variables(self, env: Mapping[str, str]) -> dict[str, str]:
         """Return HOME, and the variables such as XDG_CACHE_HOME that name a place in it."""

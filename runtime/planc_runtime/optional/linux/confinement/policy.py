@@ -2,6 +2,7 @@
 
 import os
 import re
+import stat
 from collections.abc import Mapping
 from contextlib import suppress
 
@@ -41,10 +42,14 @@ class WritePolicy:
                 self._claims.add(entry)
         return entry in self._claims
 
-    def note_unlink(self, path: str) -> None:
-        """A folder stays claimed, because its removal fails unless it is empty."""
-        if entry_above(path) == path and not os.path.isdir(path):
-            self._claims.release(path)
+    def note_removal(self, path: str, *, is_folder: bool) -> None:
+        """The call fails for an entry of the wrong kind or with contents, which stays claimed."""
+        if entry_above(path) != path:
+            return
+        with suppress(OSError):
+            is_right_kind = stat.S_ISDIR(os.lstat(path).st_mode) == is_folder
+            if is_right_kind and not (is_folder and os.listdir(path)):
+                self._claims.release(path)
 
     def is_optional(self, path: str) -> bool:
         """Return whether a refusal makes no difference to the program."""
@@ -65,4 +70,10 @@ def _is_bound_to_fail(effect: Effect, path: str) -> bool:
         case Effect.REMOVE | Effect.REPLACE:
             return not may_change_folder
         case Effect.ATTRIBUTES:
-            return os.lstat(path).st_uid != os.geteuid() and not os.access(path, os.W_OK)
+            return not (os.access(path, os.W_OK) or _is_own(path))
+
+
+def _is_own(path: str) -> bool:
+    with suppress(OSError):
+        return os.lstat(path).st_uid == os.geteuid()
+    return False

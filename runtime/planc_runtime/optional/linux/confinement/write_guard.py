@@ -21,6 +21,8 @@ UNWATCHED = f"{_CAUSE}, and does not let it see whether the kernel has refused a
 _OWN_PROCESS = re.compile(r"^/proc/(?:self|thread-self)(?=/)|^/dev(?=/fd/)")
 _STREAMS = ("/dev/stdout", "/dev/stderr")
 _MOST_REPORTS = 10
+_REMOVE_FOLDER = 0x200
+"""AT_REMOVEDIR."""
 
 
 class WriteGuard:
@@ -81,8 +83,8 @@ class WriteGuard:
                         "write below the project, HOME or TMPDIR"
                     )
                 return False
-            if name in ("unlink", "unlinkat"):
-                self._policy.note_unlink(path)
+            if name in ("unlink", "unlinkat", "rmdir"):
+                self._policy.note_removal(path, is_folder=_removes_folder(name, call))
         return True
 
     def _destination(self, change: FileChange, call: Call) -> str | None:
@@ -100,3 +102,7 @@ class WriteGuard:
         if clause not in self._reported and len(self._reported) < _MOST_REPORTS:
             self._reported.add(clause)
             self._report(clause)
+
+
+def _removes_folder(name: str, call: Call) -> bool:
+    return name == "rmdir" or (name == "unlinkat" and bool(call.arguments[2] & _REMOVE_FOLDER))
