@@ -85,8 +85,8 @@ def assignments(text: str, *, skips_errors: bool = False) -> list[Assignment]:
     return found
 
 
-def hidden_value(text: str) -> BadEnvFile | None:
-    """Return the error for a line that python-dotenv skips or cuts, but another loader may assign.
+def has_hidden_value(text: str) -> bool:
+    """Return whether python-dotenv skips or cuts a line that another loader may assign.
 
     `NAME: value` is such a line, as is one that leaves a backtick open, and `set -a` is not.
     """
@@ -95,8 +95,8 @@ def hidden_value(text: str) -> BadEnvFile | None:
         quoted = _FOREIGN_QUOTE.match(original.string)
         is_cut = quoted and value and value.count(quoted[1] or quoted[2]) < 2
         if is_cut or (skipped and ("=" in skipped or ":" in skipped)):
-            return BadEnvFile(_line_of(original), _NOT_AN_ASSIGNMENT, _SYNTAX)
-    return None
+            return True
+    return False
 
 
 def _line_of(original: Original) -> int:

@@ -81,12 +81,13 @@ def editing_copy(path: AnyPath) -> Iterator[Path]:
 
     A file of a node may be a hard link to one of the developer's, which must stay as it is.
     """
-    import shutil
     from pathlib import Path
+
+    from planc_host.file_extents import copy_data
 
     status = os.stat(path)
     with _draft_of(path, stat.S_IMODE(status.st_mode)) as copy:
-        shutil.copyfile(path, copy)
+        copy_data(path, copy)
         yield Path(copy)
         with contextlib.suppress(OSError):
             if sys.platform != "win32":

@@ -53,7 +53,6 @@ load_stack = Entry(f"{_COMPILER}.compose.stack_loader:load_used_stack")
 declare_stack = Entry(f"{_COMPILER}.compose.stack_resolver:declare_stack")
 stack_inputs = Entry(f"{_COMPILER}.compose.stack_inputs:input_paths")
 outside_inputs = Entry(f"{_COMPILER}.compose.stack_inputs:outside_inputs")
-is_env_file_of_stack = Entry(f"{_RUNTIME}.compose.compose_stacks:is_env_file_of_stack")
 with_stacks = Entry(f"{_RUNTIME}.compose.compose_stacks:with_stacks")
 
 # gRPC. Its transport has a row in `planc_vocabulary.protocols`, like that of every protocol.

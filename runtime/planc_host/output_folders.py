@@ -26,6 +26,8 @@ WORKING_FILES = (CERTIFICATES, SANDBOX_STORE, JOURNALS, COMMAND_OUTPUT, SUITE_OU
 They hold keys, unmasked output, and copies of the developer's files.
 """
 _REPORT_MARKERS = (".busy", "trends.sqlite", "run.json", "hunt.md")
+_CACHE_NAMES = ("__pycache__", "node_modules", ".cache", ".gradle", ".npm")
+_CACHE_MARKER = "CACHEDIR.TAG"
 _SCENARIO_FILES = ("summary.json", "events.jsonl", "logs")
 _UNPORTABLE = re.compile(r'["*:<>?\\|\x00-\x1f\ud800-\udfff]')
 """What GitHub's artifacts reject, what a ZIP file takes for a separator, and invalid UTF-8."""
@@ -79,8 +81,13 @@ def is_report_directory(folder: Path) -> bool:
 
 def is_cache_folder(folder: Path) -> bool:
     """Return whether an interpreter or a build tool keeps there what it can make again."""
-    names = ("__pycache__", "node_modules", ".cache", ".gradle", ".npm")
-    return folder.name in names or os.path.exists(folder / "CACHEDIR.TAG")
+    return folder.name in _CACHE_NAMES or os.path.exists(folder / _CACHE_MARKER)
+
+
+def is_made_by_tool(name: str, entries: set[str]) -> bool:
+    """Return whether a folder with these entries is a cache, an environment, or planc's own."""
+    markers = (_CACHE_MARKER, "pyvenv.cfg", "conda-meta", SCRATCH_MARKER, *_REPORT_MARKERS[:2])
+    return name in (*_CACHE_NAMES, ".git", ".planc") or not entries.isdisjoint(markers)
 
 
 def is_private_folder(folder: Path) -> bool:

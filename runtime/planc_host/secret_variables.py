@@ -1,7 +1,7 @@
-"""The definition of a secret: the names, the formats and the places that make a value one.
+"""The definition of a secret: the places that make a value one.
 
-The sources differ in how much they need. Any unusual value of a dotenv file is a secret, whereas an
-inherited variable needs a name such as `BILLING_SECRET_KEY`.
+A value under the name of a credential is a secret, whatever it looks like. Only where the name is
+ambiguous, as in `AUTH_SERVICE` or `session_state`, does the value decide.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
 
 MIN_SECRET_LENGTH = 4
-"""A shorter value, such as `1` or `yes`, would mask ordinary data."""
+"""A shorter value, such as `1` or `yes`, needs the name of a credential."""
 MIN_OTHER_LENGTH = 8
 """The same limit for a value of a dotenv file whose name does not mark it as a secret."""
 RECORDED_PREFIX = "RECORDED_"
@@ -35,9 +35,18 @@ _SECRET_VARIABLE = re.compile(
     rf"{PASSWORD_FIELD.pattern}|{SECRET_WORD}|auth(?!or)|(pass|pw|keys?)(?![a-z])|salt|private"
     rf"|cookie$|^{RECORDED_PREFIX}"
 )
+_CREDENTIAL_NAME = re.compile(
+    rf"""(?ix) (?: {SECRET_WORD} | pass(?:code)? | pwd | session(?:[_-]?(?:id|key))? | cookie
+                 | [cx]srf | nonce | (?<![a-z]) (?: pw | pin | otp | sid | auth ) )
+         (?<!bypass) (?<!compass) (?: [_-]? (?: value | key | hash | code | \d+ ) )? \]? $"""
+)
+"""A name that says what its value is, unlike `token_type` or `PASSWORD_MIN_LENGTH`."""
+_SWITCH_NAME = re.compile(r"(?i)(.*[_-])?(use|has|is|no|max|min|skip|allow|require|enable)[_-].*")
+_NO_VALUE = re.compile(r"(?i)true|false|yes|no|on|off|none|null|nil|undefined|[01]|\**")
+"""What stands under a credential's name if there is none, or if the name is that of a switch."""
 CREDENTIAL_IN_TEXT = re.compile(
     rf"""(?ix)
-    (?P<name> (?:{SECRET_WORD}|cookie|session[_-]?id)
+    (?P<name> (?:{SECRET_WORD}|cookie|session[_-]?id|passcode|(?<![a-z])(?:pin|otp))
               \\?["']? \s*+[:=]\s*+ \[?\\?["']? (?:(?:bearer|basic|token)\s++)?
             | \bbearer\s++ | --password\s++ | ://[^/:@\s]{{0,64}}:(?=[^@/\s]{{1,256}}@) )
     (?P<value> (?<=")[^"\s]++(?=") | [^\s"'&,;@}}\]]+ )"""
@@ -57,6 +66,10 @@ TOKEN_FORMATS = {
 _TOKEN = re.compile("|".join(TOKEN_FORMATS.values()))
 _SESSION_TOKEN = re.compile(r"(?=.*[0-9A-Z])(?=.*[A-Za-z])\S{16,4096}")
 _TOKEN_SHAPE = re.compile(r"(?![-+\d.]+x*$)\S{8,8192}")
+_PADDED_VALUE = re.compile(r"\d+x{8,}")
+"""A large value of a load."""
+_MAX_TOKEN_LENGTH = 8192
+_SCHEME = re.compile(r"(?i)(bearer|basic|token|jwt|api-?key) +")
 _MIN_RANDOM_LENGTH, _MIN_ENTROPY_BITS = 12, 3.0
 
 _ORDINARY = re.compile(
@@ -69,7 +82,6 @@ _ORDINARY = re.compile(
 _SHORT_WORD = re.compile(r"[A-Za-z][a-z]{0,6}|.{0,5}")
 """An inherited value that stays readable under any name, because logs are full of such words."""
 _CERTAIN_NAME = re.compile(rf"(?i){SECRET_WORD}|(pass|pwd?|key|salt|auth|pin)$")
-_PROSE = re.compile(r"[A-Za-z][a-z]{0,15}([ _][A-Za-z][a-z]{0,15}){0,3}")
 _AMOUNT_NAME = re.compile(r"(?i)(.*_)?(port|ttl|timeout|expir\w+|lifetime|age|size|seconds|ms)")
 _PLACE_NAME = re.compile(r"(?i)(.*_)?(dir|directory|folder|path|file|root|home|sock)|(old)?pwd")
 _DESCRIPTIVE_NAME = re.compile(
@@ -77,6 +89,7 @@ _DESCRIPTIVE_NAME = re.compile(
     r"|name|db|database|schema|driver|engine|dialect|backend|module|region|tz|zone|timezone|locale"
     r"|type|algorithm|method|provider|prefix|issuer|audience)"
 )
+_LABEL_NAME = re.compile(r"(?i)(.*_)?(title|description|label|lang|language|user|username|format)")
 _PATH = re.compile(r"(~|\.{1,2}|[A-Za-z]:)?[/\\].*")
 _LOCATION = re.compile(r"[^\s@]*[^\W\d][./:][^\s@]*|/\S+")
 """The shape of a path, a host name, or a URL without a user."""
@@ -87,6 +100,29 @@ _SPECIAL_TO_LOADERS = re.compile(r"[#`']|\$\{?\w*\}?|\\(?:x\w\w|u\w{4}|\d{1,3}|.
 
 Candidate = tuple[str, bool]
 """A value, and whether its name or its place says that it is a secret."""
+
+
+@lru_cache(maxsize=4096)
+def is_credential_name(name: str) -> bool:
+    is_other = _SWITCH_NAME.fullmatch(name) or name in ("PWD", "OLDPWD")
+    return bool(_CREDENTIAL_NAME.search(name)) and not is_other
+
+
+def token_of(value: str) -> str:
+    """Return the value of a credential field without a scheme such as `Bearer`, if it has one."""
+    token = value.strip()
+    if scheme := _SCHEME.match(token):
+        token = token[scheme.end() :]
+    is_other = _NO_VALUE.fullmatch(token) or _PADDED_VALUE.fullmatch(token)
+    return "" if is_other or len(token) > _MAX_TOKEN_LENGTH else token
+
+
+def credential_of_variable(name: str, value: str) -> set[str]:
+    """Return the lines of a value that is a secret by its name alone."""
+    if not is_credential_name(name) or (os.path.isabs(value) and os.path.exists(value)):
+        return set()
+    lines = [each for each in map(token_of, value.splitlines()) if each]
+    return {each for each in lines if len(lines) == 1 or len(each) >= MIN_SECRET_LENGTH}
 
 
 def has_secret_name(name: str, value: str) -> bool:
@@ -117,17 +153,10 @@ def looks_random(value: str) -> bool:
     return -sum(each * math.log2(each) for each in shares) >= _MIN_ENTROPY_BITS
 
 
-def session_token(value: object) -> str | None:
-    """Return the token in a login's result, without a scheme such as `Bearer` or a line end."""
-    words = value.split(maxsplit=2) if isinstance(value, str) else []
-    return words[-1] if len(words) in (1, 2) and _SESSION_TOKEN.fullmatch(words[-1]) else None
+def looks_like_token(value: str) -> bool:
+    """Return whether a text is worth masking although its place is ambiguous.
 
-
-def is_token(value: str) -> bool:
-    """Return whether a text under a secret's name is worth masking wherever it occurs.
-
-    Words, as in `token_type: bearer`, would mask ordinary data. A number may be a fencing token,
-    and one with padding is the value of a load: checkers compute with both.
+    Words, as in `token_type: bearer` or "invalid token: expired", would mask ordinary data.
     """
     if not _TOKEN_SHAPE.fullmatch(value) or _ORDINARY.fullmatch(value):
         return False
@@ -157,6 +186,10 @@ def candidates_in_file(variables: Mapping[str, str]) -> Iterator[Candidate]:
     for name, value in variables.items():
         if not is_plain(name, value):
             yield value, has_secret_name(name, value)
+
+
+def credentials_of_variables(variables: Mapping[str, str]) -> set[str]:
+    return {each for pair in variables.items() for each in credential_of_variable(*pair)}
 
 
 def secrets_among(candidates: Iterable[Candidate], public: Iterable[str] = ()) -> set[str]:
@@ -189,7 +222,7 @@ def secrets_of_option(name: str, value: str) -> set[str]:
 @lru_cache(maxsize=1)
 def inherited_secrets(variables: tuple[tuple[str, str], ...]) -> frozenset[str]:
     """A shell has many unrelated variables, such as `CACHE_KEY=main` or `AUTH_SERVICE=auth-api`."""
-    found = set()
+    found = credentials_of_variables(dict(variables))
     for name, value in variables:
         for each in secrets_of_variable(name, value):
             is_certain = each != value or _CERTAIN_NAME.search(name)
@@ -199,10 +232,16 @@ def inherited_secrets(variables: tuple[tuple[str, str], ...]) -> frozenset[str]:
 
 
 def secrets_in_private_file(name: str, value: str) -> set[str]:
-    """The file may not concern the plan at all, so a few words need the name of a secret."""
-    if _PROSE.fullmatch(_with_ascii_letters(value)):
-        return secrets_of_variable(name, value)
-    return secrets_among(candidates_in_file({name: value}))
+    """Every value counts, except a setting that its name describes, and a port or the like."""
+    passwords = (each for each in _URL_CREDENTIAL.findall(value) if not each.startswith(("$", "{")))
+    found = {*credential_of_variable(name, value), *passwords}
+    if _LABEL_NAME.fullmatch(name) and _is_words(value):
+        return found
+    if _AMOUNT_NAME.fullmatch(name) and value.isdecimal():
+        return found
+    # Logs are full of short numbers, so one needs the name of a secret.
+    is_secret = has_secret_name(name, value) or not re.fullmatch(r"[-\d.]{,7}", value)
+    return found if is_plain(name, value) else found | secrets_among([(value, is_secret)])
 
 
 def secret_parts(name: str, value: str) -> set[str]:
@@ -210,7 +249,7 @@ def secret_parts(name: str, value: str) -> set[str]:
     parts = set(_SPECIAL_TO_LOADERS.split(value)) - {value}
     is_named = has_secret_name(name, value)
     # A part such as `admin` or `2027` would mask ordinary data.
-    unusual = (each for each in parts if not re.fullmatch(r"[A-Za-z]{,7}|\d{,7}", each))
+    unusual = (each for each in parts if not re.fullmatch(r"[A-Za-z]{,7}|\d{,7}|.{,3}", each))
     kept = (each for each in unusual if is_named or looks_random(each))
     return {secret for each in kept for secret in secrets_in_private_file(name, each)}
 
@@ -220,7 +259,7 @@ def secrets_read_by_plan(name: str, value: str) -> set[str]:
     value = value.rstrip("\r\n")
     is_named = _SECRET_VARIABLE.search(name) and not _AMOUNT_NAME.fullmatch(name)
     if len(value) < MIN_SECRET_LENGTH or (_ORDINARY.fullmatch(value) and not is_named):
-        return set()
+        return credential_of_variable(name, value)
     return {value, *credentials_in(value)}
 
 

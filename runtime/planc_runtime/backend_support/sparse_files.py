@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-import errno
 import os
 import sys
 from collections.abc import Iterator
+
+from planc_host.file_extents import extents
 
 PAGE = 4096
 """The unit in which Linux writes a file back, and in which it drops data after an error."""
@@ -19,29 +20,15 @@ Range = tuple[int, int]
 def data_chunks(low: int, high: int, *descriptors: int) -> Iterator[Range]:
     """Yield in order the small parts of a range in which any of the files may have data."""
     if high - low <= _CHUNK:
-        extents = [(low, high)]
+        ranges = [(low, high)]
     else:
-        extents = sorted(each for number in descriptors for each in _extents(number, low, high))
-    for start, end in extents:
+        ranges = sorted(each for number in descriptors for each in extents(number, low, high))
+    for start, end in ranges:
         low, stop = max(low, start // PAGE * PAGE), min(high, -(-end // PAGE) * PAGE)
         while low < stop:
             following = min(stop, low // PAGE * PAGE + _CHUNK)
             yield low, following
             low = following
-
-
-def _extents(descriptor: int, low: int, high: int) -> list[Range]:
-    found, position = [], os.lseek(descriptor, 0, os.SEEK_CUR)
-    try:
-        while low < high and (start := os.lseek(descriptor, low, os.SEEK_DATA)) < high:
-            low = os.lseek(descriptor, start, os.SEEK_HOLE)
-            found.append((start, low))
-    except OSError as error:
-        # ENXIO means that only a hole follows. Otherwise the file system cannot tell.
-        if error.errno != errno.ENXIO:
-            found.append((low, high))
-    os.lseek(descriptor, position, os.SEEK_SET)
-    return found
 
 
 def read_range(descriptor: int, low: int, high: int) -> bytes:

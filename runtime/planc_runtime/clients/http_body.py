@@ -70,7 +70,7 @@ def fields_of(response: HttpResponse, used_names: frozenset[str] | None = None) 
 def note_response_tokens(headers: Mapping[str, str], content: bytes | Undecodable) -> bool:
     """Have the tokens in the headers and the body masked, and return whether there are any."""
     tokens = [*tokens_in_headers(headers), *tokens_in(content)]
-    SECRETS.add(tokens)
+    SECRETS.add_issued(tokens)
     return bool(tokens)
 
 

@@ -306,7 +306,7 @@ class Lifecycle:
     def _store(self) -> None:
         """Write the history and the monitors' data. The event log is written continuously."""
         operations = self.oplog.with_clients(self.outcome.phases.workloads)
-        SECRETS.add(recorded_tokens(operations, self.outcome.clients))
+        SECRETS.add_issued(recorded_tokens(operations, self.outcome.clients))
         self.outcome.fill_in()
         summary, verdict_only = self.recorder.summary, self.config.options.verdict_only
         if verdict_only and summary.verdict is ScenarioVerdict.PASSED:

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from planc_host.atomic_files import write_atomically
+from planc_host.file_extents import copy_with_holes
 from planc_host.output_folders import COVERAGE
 from planc_host.private_folders import parent_of_private_folders, private_folder
 from planc_host.written_files.changes import discard_listed
@@ -140,7 +141,7 @@ def _move(source: Path, target: Path) -> None:
             _move(source / name, target / name)
         shutil.copymode(source, target)
     elif stat.S_ISLNK(status.st_mode) or os.access(source, os.R_OK):
-        shutil.move(source, target)
+        shutil.move(source, target, copy_function=copy_with_holes)
     else:
         return
     if sys.platform != "win32" and status.st_uid != os.geteuid():

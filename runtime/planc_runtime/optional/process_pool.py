@@ -171,7 +171,7 @@ async def _receive(
         return None
     oplog.unmerged.append(result.columns)
     overload.spans += result.overloaded
-    SECRETS.add(result.secrets)
+    SECRETS.add_issued(result.secrets)
     share.members[0].client.added.update(result.added)
     if (errors := share.members[0].client.errors) is not None:
         errors.merge(result.errors)

@@ -32,8 +32,9 @@ class Decoding:
         self._source = source
         self._escaped, self._decoded = parts, parts.copy()
         self._decoded[1::2] = map(_decode, parts[1::2])
+        self.exact = b"".join(self._decoded)
         # Only some readers of a URL take a plus sign for a space, so the two count as equal.
-        self.text = b"".join(self._decoded).replace(b"+", b" ")
+        self.text = self.exact.replace(b"+", b" ")
 
     def original_offset(self, offset: int) -> int:
         if self._source is None:
@@ -54,7 +55,7 @@ def decodings(text: bytes) -> Iterator[Decoding]:
         # These three searches are much faster than the pattern.
         if not (b"%" in level.text or b"\\" in level.text or b"&" in level.text):
             return
-        following = Decoding(_ESCAPE.split(level.text), level)
+        following = Decoding(_ESCAPE.split(level.exact), level)
         if following.text == level.text:
             return
         yield (level := following)

@@ -16,6 +16,8 @@ from pathlib import Path
 
 from planc_host.atomic_files import discard
 from planc_host.output_folders import CERTIFICATES, MAX_NAME_LENGTH, WORKING_FILES, portable_path
+from planc_runtime.results.masked_files import mask_folder
+from planc_runtime.results.masked_names import MaskedNames
 from planc_runtime.results.redaction import Redactor
 from planc_vocabulary.tls_file_names import FILES
 
@@ -39,8 +41,11 @@ def seal(folder: Path, redactor: Redactor) -> bool:
             for name in FILES.values():
                 discard(str(certificates / name))
     # This comes first, because a folder that cannot be read would not be redacted.
-    make_portable(folder)
-    return redactor.folder(folder)
+    repair = _repaired(folder)
+    repair.names(redactor)
+    was_masked = mask_folder(folder, redactor)
+    repair.write_changes()
+    return was_masked
 
 
 def make_portable(folder: Path) -> None:
@@ -48,13 +53,15 @@ def make_portable(folder: Path) -> None:
 
     Only entries without content are removed. Nothing may be writing to the folder.
     """
+    _repaired(folder).write_changes()
+
+
+def _repaired(folder: Path) -> _Repair:
     repair = _Repair(folder)
     with suppress(OSError):
         repair.folder(folder)
     repair.links()
-    if repair.changes:
-        with suppress(OSError), (folder / CHANGES).open("a", encoding="utf-8") as file:
-            file.writelines(f"{json.dumps(each)}\n" for each in repair.changes)
+    return repair
 
 
 class _Repair:
@@ -89,6 +96,22 @@ class _Repair:
                     target
                 ):
                     self._remove(link, kind="link", target=text)
+
+    def names(self, redactor: Redactor) -> None:
+        """Take the secrets out of the names, the targets of links, and the recorded changes."""
+        names = MaskedNames(self._root, redactor)
+        names.apply()
+        for change in self.changes:
+            change["path"] = names.new_path(Path(str(change["path"]))).as_posix()
+            for field in change.keys() & {"name", "target"}:
+                change[field] = redactor.text(str(change[field]))
+        for path in names.renamed:
+            self._record(self._root / names.new_path(path), "masked")
+
+    def write_changes(self) -> None:
+        if self.changes:
+            with suppress(OSError), (self._root / CHANGES).open("a", encoding="utf-8") as file:
+                file.writelines(f"{json.dumps(each)}\n" for each in self.changes)
 
     def _entry(self, path: Path) -> None:
         found = path.lstat()

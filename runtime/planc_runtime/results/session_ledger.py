@@ -1,15 +1,15 @@
-"""The secrets of a session, with which the `planc` command masks that session's output.
+"""Secrets on their way from a process that may be killed to the one that masks its output.
 
-Only the session knows them, and it may be killed. On Linux, the ledger is in the memory of the
-command, so nothing of it remains if both are killed.
+The ledger leads from a session to the `planc` command, and the journal from a fork to its parent.
+On Linux, both are in memory, so nothing of them remains if all processes are killed.
 """
 
-from __future__ import annotations
-
 import json
-from collections.abc import Iterable
+import os
+from collections.abc import Collection, Iterable
 from contextlib import suppress
 from io import FileIO
+lazy from tempfile import TemporaryFile
 
 
 class SessionLedger:
@@ -22,18 +22,54 @@ class SessionLedger:
             with suppress(OSError):
                 self._file = FileIO(path, "a")
 
-    def write(self, values: Iterable[str]) -> None:
-        if self._file is not None:
-            lines = "".join(f"{json.dumps(each)}\n" for each in values)
+    def write(self, values: Collection[str]) -> None:
+        if self._file is not None and values:
             with suppress(OSError):
-                self._file.write(lines.encode())
+                self._file.write(_line_of(values))
+
+
+class ForkJournal:
+    """A file without a name, which a process shares with the forks that it makes after `begin`."""
+
+    def __init__(self) -> None:
+        self._file: FileIO | None = None
+        self._known = 0
+        """The number of bytes that this process has written or read."""
+
+    def begin(self) -> None:
+        if self._file is not None:
+            self._file.close()
+        self._known = 0
+        if hasattr(os, "memfd_create"):
+            self._file = FileIO(os.memfd_create("planc"), "r+")
+        else:
+            with TemporaryFile() as file:
+                self._file = FileIO(os.dup(file.fileno()), "r+")
+
+    def write(self, values: Collection[str]) -> None:
+        if self._file is not None and values:
+            with suppress(OSError):
+                self._known += self._file.write(_line_of(values))
+
+    def read_others(self) -> set[str]:
+        """Return all values if a fork has added any. No fork may be writing."""
+        if self._file is None or self._file.seek(0, os.SEEK_END) == self._known:
+            return set()
+        self._file.seek(0)
+        self._known = len(text := self._file.readall())
+        return secrets_in(text.splitlines())
+
+
+def _line_of(values: Iterable[str]) -> bytes:
+    """The line break comes first, so that half a line of a killed process spoils no other."""
+    return f"\n{json.dumps(list(values))}".encode()
 
 
 def secrets_in(lines: Iterable[bytes]) -> set[str]:
-    secrets = set()
+    secrets: set[str] = set()
     for line in lines:
         with suppress(ValueError):  # A killed session can leave half a line.
-            secrets.add(json.loads(line))
+            secrets.update(json.loads(line))
     return secrets
 
 

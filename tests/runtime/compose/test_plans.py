@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import runpy
-from functools import partial
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -18,7 +16,6 @@ from planc_runtime.engine.startup.private_env_files import private_values
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.container import Mount, Ulimit
 from planc_runtime.optional.compose.compose_stacks import (
-    is_env_file_of_stack,
     lower_cluster,
     read_stacks,
 )
@@ -250,22 +247,16 @@ def test_a_mistake_is_explained(plan: str, expected: str, tmp_path: Path) -> Non
     assert expected in f"{error.message} {error.help}"
 
 
-def test_only_a_file_of_the_stack_may_be_in_the_dialect_of_compose(tmp_path: Path) -> None:
+def test_a_file_in_the_dialect_of_compose_is_masked(tmp_path: Path) -> None:
     override = "services: {db: {env_file: own.env}}"
     write_files(tmp_path, {"compose.override.yaml": override, "own.env": "DB_PASS: q7Lw2x"})
     pipeline.write(compiled(tmp_path, USE + SCENARIO))
     test = runpy.run_path(str(tmp_path / "generated/test_a.py"))["test_s"]
-    config: Any = SimpleNamespace(declaration=getattr(test, DECLARATION), root=tmp_path)
-    is_read = partial(is_env_file_of_stack, config)
-    search = partial(private_values, tmp_path, tmp_path, searches_below=False)
 
-    list(search(is_read_by_compose=is_read))
-    (stack,) = read_stacks(config.declaration.clusters, tmp_path).values()
+    (stack,) = read_stacks(getattr(test, DECLARATION).clusters, tmp_path).values()
+
     assert "q7Lw2x" in secret_values(stack, read_file)
-
-    write_files(tmp_path, {"other.env": "DB_PASS: q7Lw2x"})
-    with pytest.raises(CannotRun, match=r"line 1 of `other\.env`"):
-        list(search(is_read_by_compose=is_read))
+    assert "q7Lw2x" in private_values([tmp_path / "own.env"], tmp_path)
 
 
 def test_planc_yaml_allows_host_access(tmp_path: Path) -> None:

@@ -15,6 +15,7 @@ from tests.support.compose_oracle import write_files
 
 from planc_formats.optional.compose.loader import load_stack, read_file
 from planc_formats.optional.compose.secret_values import secret_values
+from planc_runtime.results.masked_files import mask_folder
 from planc_runtime.results.redaction import Redactor
 
 
@@ -45,7 +46,7 @@ def test_files_lose_each_form_of_a_value_and_stay_valid(tmp_path: Path) -> None:
     write_files(tmp_path, {"events.jsonl": json.dumps(event) + "\n", "empty": ""})
     (tmp_path / "node.log").write_bytes(b"\xff" + log)
 
-    Redactor([secret, "partition", "123456", "root"]).folder(tmp_path)
+    mask_folder(tmp_path, Redactor([secret, "partition", "123456", "root"]))
 
     text = " ".join("*" * length for length in (16, 9, 6))
     assert json.loads((tmp_path / "events.jsonl").read_text()) == event | {"text": text}
@@ -56,7 +57,7 @@ def test_files_lose_each_form_of_a_value_and_stay_valid(tmp_path: Path) -> None:
 
 def test_a_value_of_several_lines_is_redacted_in_a_timed_log(tmp_path: Path) -> None:
     (tmp_path / "log.txt").write_text("1.0  first-half\n1.0  second-half\n")
-    Redactor(["first-half\nsecond-half"]).folder(tmp_path)
+    mask_folder(tmp_path, Redactor(["first-half\nsecond-half"]))
     assert "half" not in (tmp_path / "log.txt").read_text()
 
 
@@ -85,5 +86,5 @@ def test_any_nesting_of_encoders_is_redacted(secret: str) -> None:
 
 def test_a_value_is_found_across_windows_and_when_cut_inside_an_escape(tmp_path: Path) -> None:
     (log := tmp_path / "log").write_text("-" * (2**20 - 7) + "madeup%2bZq81/t madeup Zq81%2…")
-    Redactor(["madeup+Zq81/t"]).folder(tmp_path)
+    mask_folder(tmp_path, Redactor(["madeup+Zq81/t"]))
     assert log.read_text().lstrip("-") == f"{'*' * 15} {'*' * 11}%2…"

@@ -1,11 +1,14 @@
 """Masking works alike for a few secrets and for very many, and keeps a history's values apart."""
 
+import base64
 import json
 from random import Random
+from urllib.parse import quote
 
 import pytest
 
 from planc_runtime.results import secret_search
+from planc_runtime.results.masked_files import mask_folder
 from planc_runtime.results.redaction import Redactor
 
 
@@ -24,6 +27,29 @@ def test_a_secret_is_found_at_any_offset_and_when_it_was_cut(count, prefix):
         assert redactor.data("y" * shift + last) == "y" * shift + "*" * len(last)
     assert redactor.data(f"{last[:-5]}… and") == "*" * (len(last) - 5) + "… and"
     assert redactor.data(f"{last[:-1]}z") == f"{last[:-1]}z"
+
+
+@pytest.mark.parametrize("count", [1, 300])
+def test_each_spelling_is_found_however_many_secrets_there_are(count):
+    draw = Random(count)
+    for length in range(9, 30):
+        value = base64.b64encode(draw.randbytes(length)).decode()
+        redactor, data = Redactor([*tokens(count), value]), value.encode()
+        wrapped = (base64.b64encode(b"x" * n + data + b"y").decode() for n in range(3))
+
+        for text in (value, f"ann{value}.", quote(value, safe=""), f"0{data.hex()}", *wrapped):
+            readable = redactor.data(f"a={text};").replace("*", "")
+            assert len(readable) <= len("a=;") + 12, text
+            assert "*" in redactor.data(text)
+
+
+@pytest.mark.parametrize("count", [0, 300])
+def test_a_short_secret_is_masked_unless_it_is_a_part_of_a_word_or_a_number(count):
+    redactor = Redactor([*tokens(count), "4821", "root", "a1B2", "x7"])
+
+    text = redactor.data('sess_4821 pin4821 148210 root/ rooted anna1B2 x7 token=x7 "x7"')
+
+    assert text == 'sess_**** pin**** 148210 ****/ rooted ann**** x7 token=** "**"'
 
 
 def test_many_secrets_are_found_between_binary_data():
@@ -54,8 +80,8 @@ def test_a_history_keeps_equal_values_equal_and_different_ones_different(tmp_pat
     rows = [{"args": [each], "value": {each: each}} for each in values]
     (file := tmp_path / "history.jsonl").write_text("".join(f"{json.dumps(e)}\n" for e in rows))
 
-    assert Redactor([first, "ab12"]).file(file)
-    assert Redactor([second, "cd34"]).file(file)
+    assert mask_folder(tmp_path, Redactor([first, "ab12"]))
+    assert mask_folder(tmp_path, Redactor([second, "cd34"]))
 
     masked = [json.loads(each) for each in file.read_text().splitlines()]
     shown = [each["args"][0] for each in masked]

@@ -20,7 +20,10 @@ from planc_host.secret_variables import credentials_in, inherited_secrets
         "CACHE_KEY=main",
         "OLDPWD=/gone/x8f3k2ab",
         "TOKEN_TTL_MS=86400000",
-        "PGPASSWORD=postgres",
+        "PGPASSWORD=<postgres>",
+        "USE_TOKEN=always",
+        "PASSWORD_MIN_LENGTH=8",
+        "PWD=/gone",
         "COMMIT=5f1e9a0c7b3d2e4f",
     ],
 )

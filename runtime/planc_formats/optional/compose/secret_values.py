@@ -10,6 +10,7 @@ from planc_formats.optional.compose.stack import Stack
 from planc_host.secret_variables import (
     Candidate,
     candidates_in_file,
+    credentials_of_variables,
     has_secret_name,
     secrets_among,
     secrets_of_variable,
@@ -20,7 +21,10 @@ _MAX_FILE_BYTES = 64 * 1024
 
 def secret_values(stack: Stack, read: Read, public: Sequence[str] = ()) -> set[str]:
     """Return the values to redact. A value that occurs in a `public` text is known anyway."""
-    return secrets_among(_candidates(stack, read), (*stack.texts.values(), *public))
+    known = "\n".join((*stack.texts.values(), *public))
+    named = map(credentials_of_variables, (*stack.env_files.values(), stack.variables))
+    credentials = {each for values in named for each in values if each not in known}
+    return credentials | secrets_among(_candidates(stack, read), [known])
 
 
 def _candidates(stack: Stack, read: Read) -> Iterator[Candidate]:

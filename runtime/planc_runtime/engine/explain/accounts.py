@@ -12,6 +12,7 @@ from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.engine.state.run_notes import Accounts
 from planc_runtime.history.verdict import Result
 from planc_runtime.history.witness import Replica
+from planc_runtime.results.own_records import RecordRedactor
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.result_kinds import LATE, PERIOD, UNWATCHED
 
@@ -62,7 +63,9 @@ def _reported(
     )
     if not accounts.credentials:
         return reported
-    masked = accounts.credentials.data(reported.model_dump(include=QUOTING_FIELDS))
+    masked = RecordRedactor(accounts.credentials).record(
+        reported.model_dump(include=QUOTING_FIELDS)
+    )
     return ExpectationSummary.model_validate(dict(reported) | masked)
 
 

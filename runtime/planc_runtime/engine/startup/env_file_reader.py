@@ -6,7 +6,7 @@ import os
 from collections.abc import Mapping
 
 from planc_formats.env_files import BadEnvFile, assignments, expanded, read_text
-from planc_host.secret_variables import candidates_in_file, secrets_among
+from planc_host.secret_variables import candidates_in_file, credentials_of_variables, secrets_among
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.entities import Service
@@ -25,6 +25,6 @@ def variables_from_files(
         except BadEnvFile as error:
             message = f"{config.line(service.location)}: {error.about(path)}"
             raise CannotRun(message, help=error.help) from None
-        SECRETS.add(secrets_among(candidates_in_file(own)))
+        SECRETS.add(secrets_among(candidates_in_file(own)) | credentials_of_variables(own))
         found |= own
     return found

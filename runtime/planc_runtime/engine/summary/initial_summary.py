@@ -16,6 +16,7 @@ from planc_runtime.plan.scenario import ScenarioDeclaration, with_cluster_names
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.sourcemap import locate, statements_of
 from planc_runtime.results.known_secrets import SECRETS
+from planc_runtime.results.own_records import RecordRedactor
 from planc_runtime.results.summary import (
     PartSummary,
     ScenarioSummary,
@@ -70,4 +71,5 @@ def initial_summary(
 
 def write_masked(summary: ScenarioSummary, folder: Path) -> None:
     """Write the summary that remains if a run is killed. Its parameters may have secrets."""
-    ScenarioSummary.model_validate(SECRETS.redactor().data(summary.model_dump())).write(folder)
+    masked = RecordRedactor(SECRETS.redactor()).record(summary.model_dump())
+    ScenarioSummary.model_validate(masked).write(folder)

@@ -2,43 +2,49 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 
-from planc_host.secret_variables import is_token
-from planc_runtime.clients.issued_tokens import is_secret_name, tokens_in
+from planc_runtime.clients.issued_tokens import Place, place_of, place_of_result, tokens_in
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.history.operation import Operation
 from planc_runtime.plan.entities import Client
+
+_MADE_UP = re.compile(r"(\w+-)*\d{1,7}x*")
+"""The keys and the values with which a load fills the parameters of its operations."""
 
 
 def recorded_tokens(
     operations: Iterable[tuple[Client, Operation]], clients: ClientFactory
 ) -> Iterator[str]:
     """Yield the tokens in results, and the arguments that are sent under a secret's name."""
-    is_credential: dict[tuple[Client, str, int], bool] = {}
+    places: dict[tuple[Client, str, int], Place] = {}
     for client, operation in operations:
         name, value = operation.f, operation.value
-        if isinstance(value, str | list | tuple | dict):
-            is_named = isinstance(value, str) and is_secret_name(name)
-            yield from tokens_in(value, is_named=is_named, is_stored=True)
+        if isinstance(value, str | int | list | tuple | dict):
+            yield from tokens_in(value, place_of_result(name, value), is_stored=True)
         for position, argument in enumerate(operation.args):
-            if isinstance(argument, str) and is_token(argument):
-                # Building each request again would be slow, and each puts it in the same place.
-                if (place := (client, name, position)) not in is_credential:
-                    is_credential[place] = _is_credential(client, operation, position, clients)
-                if is_credential[place]:
-                    yield argument
-            elif isinstance(argument, dict):
+            if isinstance(argument, dict):
                 yield from tokens_in(argument, is_stored=True)
+            elif isinstance(argument, str | int):
+                # Building each request again would be slow, and each puts it in the same place.
+                if (parameter := (client, name, position)) not in places:
+                    places[parameter] = _place(client, operation, position, clients)
+                if places[parameter] > Place.ORDINARY and not _is_made_up(argument, operation):
+                    yield from tokens_in(argument, places[parameter])
 
 
-def _is_credential(
-    client: Client, operation: Operation, position: int, clients: ClientFactory
-) -> bool:
+def _is_made_up(argument: object, operation: Operation) -> bool:
+    return bool(operation.workload and _MADE_UP.fullmatch(str(argument)))
+
+
+def _place(client: Client, operation: Operation, position: int, clients: ClientFactory) -> Place:
     declared = client.operations.get(operation.f)
-    if declared and any(map(is_secret_name, declared.parameters[position : position + 1])):
-        return True
+    names = declared.parameters[position : position + 1] if declared else ()
+    if (place := max(map(place_of, names), default=Place.ORDINARY)) is Place.CREDENTIAL:
+        return place
     # A value that is known as a secret already would be masked in any place.
     arguments = [*operation.args]
     arguments[position] = placeholder = f"argument-{position}-of-{client.name}-{operation.f}"
-    return placeholder in clients.credentials(client, operation.f, [arguments])
+    is_sent = placeholder in clients.credentials(client, operation.f, [arguments])
+    return Place.CREDENTIAL if is_sent else place

@@ -48,12 +48,6 @@ def with_stacks(config: ScenarioConfig, docket: Docket) -> ScenarioConfig:
     return replace(config, declaration=declaration)
 
 
-def is_env_file_of_stack(config: ScenarioConfig, path: Path) -> bool:
-    """Return whether a stack of the run reads a file, in which `with_stacks` finds the secrets."""
-    stacks = read_stacks(config.declaration.clusters, config.root).values()
-    return any(Path(each).resolve() == path.resolve() for s in stacks for each in s.env_files)
-
-
 def _unset_variables(stack: Stack, root: Path) -> list[str]:
     """Return a remark on the variables that are empty because they are not set."""
     if not stack.unset:

@@ -14,6 +14,7 @@ from planc.optional.init.printing.plan_summary import secret_places
 from planc.optional.init.private_files import write_privately
 from planc.optional.init.project_files import StackProject
 from planc_host.kept_secrets import kept_secrets, secrets_file
+from planc_runtime.results.masked_files import mask_folder
 from planc_runtime.results.redaction import Redactor
 
 _LOGS = ("survey", "builds")
@@ -31,7 +32,7 @@ def keep_secrets(
     variables = {**variables, **project.start_variables}
     redactor = Redactor([*project.recorded_secrets.values(), *variables.values()])
     for name in _LOGS:
-        redactor.folder(root / ".planc" / name)
+        mask_folder(root / ".planc" / name, redactor)
     for name, value in project.recorded_secrets.items():
         if not is_plain(value) and occurs_in(text, [value]):
             print(

@@ -13,18 +13,15 @@ from typing import Any
 from planc_host.secret_variables import credentials_in
 from planc_runtime.optional.kubernetes.client import Client
 from planc_runtime.optional.kubernetes.resources import SECRETS
+from planc_runtime.results.masked_files import USERS_FOLDERS, FolderRedactor
+from planc_runtime.results.own_records import RecordRedactor
 from planc_runtime.results.redaction import Redactor
 
 MIN_LENGTH = 4
 """A shorter value, such as `1` or `yes`, would mask ordinary data."""
 _MIN_LINE = 12
 _FLAGS = frozenset({"true", "false", "null", "none"})
-_IDENTITY = (
-    "id", "plan", "plan_title", "source", "title", "test", "line", "folder", "replay", "planted",
-    "control", "kind", "verdict", "backend", "reports", "result", "concern", "log", "node",
-)  # fmt: skip
-"""Fields that come from the plan or from planc. A Secret such as the user name `postgres` must
-not change them, because reports find their files and scenarios through them."""
+_IDENTITY = ("id", "plan_title", "title", "test", "replay")
 
 
 class SecretFilter:
@@ -64,7 +61,7 @@ class SecretFilter:
             fields = json.loads(line)
         except ValueError:
             return ""
-        return json.dumps(_with_identity(self._redactor.data(fields), fields))
+        return json.dumps(self._record(fields))
 
     def copy(self, source: Path, folder: Path) -> Path | None:
         """Return a redacted copy of a file in a new folder, or None if it cannot be redacted."""
@@ -74,14 +71,21 @@ class SecretFilter:
         try:
             if source.name in ("summary.json", "run.json") and (data := _object_in(source)):
                 # The manifest has only the names of plans and scenarios.
-                redacted = data if source.name == "run.json" else self._redactor.data(data)
-                target.write_text(json.dumps(_with_identity(redacted, data)), encoding="utf-8")
+                redacted = data if source.name == "run.json" else self._record(data)
+                target.write_text(json.dumps(redacted), encoding="utf-8")
             else:
                 shutil.copyfile(source, target)
-                self._redactor.folder(folder)
+                below = source.as_posix().rpartition("/scenarios/")[2].split("/")
+                is_own = "scenarios" not in source.parts or set(below).isdisjoint(USERS_FOLDERS)
+                FolderRedactor(folder, self._redactor, is_own).file(source.name)
         except OSError:
             return None
         return target if target.exists() else None
+
+    def _record(self, fields: dict[str, Any]) -> dict[str, Any]:
+        """Reports also find their scenarios by titles, which no Secret can have entered."""
+        kept = {name: fields[name] for name in _IDENTITY if name in fields}
+        return {**RecordRedactor(self._redactor).record(fields), **kept}
 
 
 def _object_in(path: Path) -> dict[str, Any] | None:
@@ -92,13 +96,3 @@ def _object_in(path: Path) -> dict[str, Any] | None:
         return None
     own = path.parents[1].name == "scenarios" or "scenarios" not in path.parts
     return data if own and isinstance(data, dict) and "version" in data else None
-
-
-def _with_identity(redacted: dict[str, Any], original: dict[str, Any]) -> dict[str, Any]:
-    """Restore the identifying fields of a record, and of the records in its lists."""
-    for name, value in original.items():
-        if name in _IDENTITY and isinstance(value, str):
-            redacted[name] = value
-        elif name in ("expectations", "nodes") and isinstance(value, list):
-            redacted[name] = [*map(_with_identity, redacted[name], value, strict=False)]
-    return redacted
