@@ -125,9 +125,9 @@ class KnownSecrets:
     def _is_public(self, value: str) -> bool:
         if value not in self._public:
             return False
-        # The search would not find a short value inside a longer word either.
-        word = rf"(?<![^\W_]){re.escape(value)}(?![^\W_])"
-        return len(value) >= LONG or bool(re.search(word, self._public))
+        # A short word in a title is a coincidence, unlike a whole string or the name of a folder.
+        whole = rf'(?m)(^|["/]){re.escape(value)}(["/]|$)'
+        return len(value) >= LONG or bool(re.search(whole, self._public))
 
     def _of_environment(self) -> set[str]:
         inherited = secret_variables.inherited_secrets(tuple(os.environ.items()))

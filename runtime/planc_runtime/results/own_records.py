@@ -11,6 +11,7 @@ from typing import Any
 from planc_runtime.history.operation import Outcome
 from planc_runtime.interfaces.reply_class import derive_class
 from planc_runtime.results.redaction import Mask, Redactor, stars
+from planc_runtime.results.word_search import LONG
 from planc_vocabulary.operation_verbs import STEPS, VERBS, canonical_verb
 
 WORD_FIELDS = frozenset((
@@ -32,6 +33,7 @@ NAME_FIELDS = frozenset((
 """Fields by which records refer to each other and to files. Some also hold a sentence."""
 _PLAN_FIELDS = frozenset(("text", "promise", "name", "subject_text", "wanted"))
 """Fields that often repeat a part of a line of the plan."""
+_TITLE_FIELDS = frozenset(("title", "plan_title", "about", "part", "known_bug"))
 _DATA_FIELDS = frozenset(("args", "value", "fields"))
 """Fields that have the user's data in any shape."""
 _OPEN_FIELDS = frozenset(("data", "extra"))
@@ -79,7 +81,12 @@ class RecordRedactor:
         return dict(self._item(key, each, self._mask) for key, each in value.items())
 
     def plan_text(self, text: str) -> str:
-        return _WRITTEN.sub(lambda found: self._redactor.text(found[0], self._mask), text)
+        """A mask in the place of a keyword or of a word in a title would give the secret away."""
+
+        def mask(secret: bytes) -> bytes:
+            return secret if len(secret) < LONG else self._mask(secret)
+
+        return _WRITTEN.sub(lambda found: self._redactor.text(found[0], mask), text)
 
     def _item(self, key: Any, value: Any, mask: Mask) -> tuple[Any, Any]:
         if key in _DATA_FIELDS:
@@ -104,6 +111,8 @@ class RecordRedactor:
             return text
         if text in _NOT_FINITE or (field, text) == ("outcome", "left out"):
             return text
+        if field in _TITLE_FIELDS and f'"{text}"' in self._plan:
+            return self.plan_text(f'"{text}"')[1:-1]
         if field in _PLAN_FIELDS and " " in text and text in self._plan:
             return self.plan_text(text)
         return self._redactor.text(text, self._mask)

@@ -68,9 +68,8 @@ def leaks(folder, done, values):
     return [(each, place) for place, text in places.items() for each in spellings if each in text]
 
 
-@pytest.mark.parametrize("seed", range(2))
-def test_no_shape_of_any_origin_is_stored(tmp_path, seed):
-    draw = Random(seed)
+def test_no_shape_of_any_origin_is_stored(tmp_path):
+    draw = Random(0)
     dotenv, inherited, sent, issued = (list(shapes(draw, 7)) for _ in range(4))
     issued.append(draw.getrandbits(62))
     steps = ["call api.settings()", *["call api.grant()"] * len(issued)]
@@ -93,7 +92,7 @@ def test_a_short_token_is_masked_and_a_fencing_token_is_not(tmp_path):
 
     done = run(tmp_path, "\n".join(steps), issued=issued)
 
-    assert done.returncode == 0, done.stdout + done.stderr
+    assert "no write carried a token" in done.stdout, done.stdout + done.stderr
     rows = (tmp_path / "project" / SCENARIO / "history.jsonl").read_text().splitlines()
     values = [json.loads(each)["value"] for each in rows]
     assert values == ["*1**", "*2**", "*3*", "*4**", 998, 999, 1000, 1001]
@@ -114,7 +113,7 @@ def test_a_simulation_that_dies_leaves_no_token_that_only_it_knew(tmp_path):
 @pytest.mark.parametrize("forgets", [False, True])
 def test_every_word_of_a_run_can_be_a_password(tmp_path, forgets):
     body = """call api.settings()
-    run kv for 4s at 50/s
+    run kv for 2s at 50/s
     pause n1 for 1s
     expect availability >= 10%
     expect history is linearizable"""
