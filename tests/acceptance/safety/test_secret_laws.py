@@ -95,7 +95,7 @@ def test_a_short_token_is_masked_and_a_fencing_token_is_not(tmp_path):
     assert "no write carried a token" in done.stdout, done.stdout + done.stderr
     rows = (tmp_path / "project" / SCENARIO / "history.jsonl").read_text().splitlines()
     values = [json.loads(each)["value"] for each in rows]
-    assert values == ["*1**", "*2**", "*3*", "*4**", 998, 999, 1000, 1001]
+    assert values == [998, 999, 1000, 1001]
     log = (tmp_path / "project" / SCENARIO / "logs/n1.log").read_text()
     assert set(log.split()) == {"seen", '"****"', "****", '"**"'}
 

@@ -58,6 +58,18 @@ def test_the_users_data_is_masked_even_under_the_names_of_planc():
     assert masked == {"f": "read", "args": ["****"], "value": {"kind": "****", "****": "****"}}
 
 
+def test_a_history_keeps_only_the_numbers_that_a_checker_computes_with(tmp_path):
+    operations = [("login", 4821), ("login", "4821"), ("increment", "7"), ("read", 4821)]
+    common = {"args": [], "outcome": "ok", "error": None, "workload": ""}
+    rows = [json.dumps({"f": f, "value": value, **common}) for f, value in operations]
+    (history := tmp_path / "history.jsonl").write_text("\n".join(rows))
+
+    seal(tmp_path, Redactor(["4821"]))
+
+    values = [json.loads(each)["value"] for each in history.read_text().splitlines()]
+    assert values == ["*1**", "*1**", "7", 4821]
+
+
 @only_posix
 @pytest.mark.parametrize("seed", range(10))
 def test_no_name_and_no_link_has_a_secret_and_no_file_is_lost(tmp_path, seed):
