@@ -76,6 +76,12 @@ class RecordRedactor:
             return {name: self._redactor.data(each, self._mask) for name, each in value.items()}
         if field == "units":
             return value
+        if field == "rolled_back":
+            # Its `source` is the former name of a node's file, and not the plan's.
+            return {
+                key: self.record(each, "path" if key == "source" else key)
+                for key, each in value.items()
+            }
         if field in _OPEN_FIELDS:
             return dict(self._open_item(key, each) for key, each in value.items())
         return dict(self._item(key, each, self._mask) for key, each in value.items())
