@@ -102,7 +102,8 @@ class SimLoop(
 
     def _run_callbacks(self) -> None:
         """Run due callbacks and advance virtual time until the loop is stopped."""
-        running, controller = vars(PROCESS), self.controller.identify
+        # The identity stays that of the previous callback, so the loop's own work sets another.
+        running, controller, previous = vars(PROCESS), self.controller, None
         due, timers, kernel, modules = self._due, self._timers, self.kernel, self.modules
         spins, until_sample = 0, STRIDE
         while not self._stopping:
@@ -118,7 +119,7 @@ class SimLoop(
                     self._cancelled -= 1
                     continue
                 if self._sequence > self._next_collection:
-                    self._collect()
+                    controller.run(self._collect)
                 if handle.due > self.now:
                     self.now = handle.due
                     spins = 0
@@ -137,19 +138,23 @@ class SimLoop(
             until_sample -= 1
             if not until_sample:
                 until_sample = STRIDE
+                running["get"], previous = controller.identify, None
                 self.budget.sample(handle)
             process = handle.process
             if process.blocked:
                 process.hold(handle)
                 continue
-            if process is not self.active and process is not kernel:
-                # This is `activate`, which would be a call for every third callback.
-                self.active = process
-                if process.private_state is None:
-                    modules.leave()
-                else:
-                    modules.switch(process.private_state)
-            running["get"] = process.identify
+            if process is not previous:
+                previous = process
+                if process is not self.active and process is not kernel:
+                    # This is `activate`, which would be a call for every third callback.
+                    self.active = process
+                    running["get"] = controller.identify
+                    if process.private_state is None:
+                        modules.leave()
+                    else:
+                        modules.switch(process.private_state)
+                running["get"] = process.identify
             try:
                 # Most callbacks have one argument, and unpacking it costs more than the call.
                 if len(handle.args) == 1:
@@ -158,9 +163,8 @@ class SimLoop(
                     handle.context.run(handle.call, *handle.args)
             except BaseException as error:
                 self._failed(handle, error)
-            running["get"] = controller
             if spins > self.livelock:
-                raise self.budget.livelock() or Livelock(self.now, due)
+                raise controller.run(self.budget.livelock) or Livelock(self.now, due)
 
     def run_nested(self, process: Process) -> None:
         """Run the other processes from inside a blocking call of one, until that call is due to
