@@ -95,6 +95,14 @@ class TaskMixin(_Base):
             return task.process
         return self._foreign[task][1] if task in self._foreign else None
 
+    def unlisted_tasks_of(self, process: Process) -> list[asyncio.Task[Any]]:
+        """Return the tasks that a process may have made with `asyncio.Task`, in any order.
+
+        Only its context tells whose such a task is, so one without a label counts for everyone.
+        """
+        unlisted = (each for each in asyncio.all_tasks(self) if self.owner_of_task(each) is None)
+        return [e for e in unlisted if e.get_context().get(CONTEXT_OWNER) in (process, None)]
+
     def tasks_of(self, process: Process | None = None) -> list[asyncio.Task[Any]]:
         """Return the unfinished tasks of one process, or of all live ones, in creation order."""
         found = []

@@ -21,7 +21,7 @@ from planc_runtime.backends.sim.deterministic_task_hashes import silence
 from planc_runtime.backends.sim.event_loop import SimLoop, exit_code
 from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.host import Host
-from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.process import Process, Resource
 from planc_runtime.interfaces.node import NodeInfo
 
 BUSY_WAIT_READS = 2_000
@@ -183,7 +183,9 @@ class Incarnation(Process):
         tasks = (task for task in self.loop.tasks_of(self) if task is not asyncio.current_task())
         self.leftovers.tasks = list(tasks)
         self.leftovers.callbacks = [*self.held, *self.loop.drop(self)]
+        self.leftovers.resources = list(self.resources)
         self.ended_with = (len(self.leftovers.tasks), len(self.resources))
+        self.leftovers.tasks += self.loop.unlisted_tasks_of(self)
         for task in self.leftovers.tasks:
             silence(task)
         self.end()
@@ -206,6 +208,8 @@ class Leftovers:
 
     tasks: list[asyncio.Task[Any]] = field(default_factory=list)
     callbacks: list[Callback] = field(default_factory=list)
+    resources: list[Resource] = field(default_factory=list)
+    """A connection may have the only reference to its protocol, and so to a generator."""
 
     def dispose(self) -> None:
         for task in self.tasks:
@@ -218,6 +222,7 @@ class Leftovers:
                     continue
         self.tasks.clear()
         self.callbacks.clear()
+        self.resources.clear()
 
 
 _MAX_CLOSE_ATTEMPTS = 100

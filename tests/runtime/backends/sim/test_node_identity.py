@@ -1,6 +1,7 @@
 """A node's code belongs to that node, however it was scheduled and whatever its `Context`."""
 
 import asyncio
+import gc
 import itertools
 import random
 import uuid
@@ -228,3 +229,29 @@ def test_what_the_simulator_cannot_own_is_refused_even_if_caught(stage: Any, sta
     assert "in node 'n1'" in refusal
     assert "local" in refusal
     assert "caught" in stage.log("n1")
+
+
+@pytest.mark.parametrize("context", ["None", "contextvars.Context()"])
+def test_a_crash_runs_no_cleanup_of_a_task_that_bypassed_the_loop(stage: Any, context: str) -> None:
+    """aiohttp creates the task of each request in this way."""
+    source = f"""
+        import asyncio, contextvars
+
+        async def handle(file):
+            try:
+                await asyncio.Future()
+            finally:
+                file.write_text("after the crash")
+
+        async def main(node):
+            asyncio.Task(handle(node.data / "file"), context={context})
+            await asyncio.Event().wait()
+    """
+
+    async def scenario() -> None:
+        await (await stage.start("n1", source)).kill()
+        gc.collect()
+
+    stage.run(scenario)
+
+    assert not (stage.node("n1").placement.data / "file").exists()
