@@ -12,7 +12,7 @@ import os
 import stat
 import sys
 
-from planc_host.written_files.listing import announce
+lazy from planc_host.written_files.listing import announce
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -72,30 +72,36 @@ def is_stop_held() -> bool:
 
 @contextmanager
 def terminating_as_interrupt() -> Iterator[None]:
-    """Let SIGTERM and SIGHUP act as one Ctrl-C, where they would end the process at once.
-
-    Only the first counts, because `timeout` and a closed terminal each send two.
-    """
-    is_first = True
-
-    def interrupt(_number: int, _frame: FrameType | None) -> None:
-        nonlocal is_first
-        if is_first:
-            is_first = False
-            if not callable(signal.getsignal(signal.SIGINT)):
-                raise KeyboardInterrupt
-            signal.raise_signal(signal.SIGINT)
-
-    numbers = [each for each in STOP_SIGNALS if each != signal.SIGINT and _is_main_thread()]
-    numbers = [each for each in numbers if signal.getsignal(each) is signal.SIG_DFL]
-    for number in numbers:
-        signal.signal(number, interrupt)
+    """Let SIGTERM and SIGHUP act as one Ctrl-C, where they would end this process at once."""
+    termination, previous = _Termination(), dict[int, Any]()
+    for number in STOP_SIGNALS if _is_main_thread() else ():
+        usual = signal.getsignal(number)
+        if number != signal.SIGINT and (usual is signal.SIG_DFL or isinstance(usual, _Termination)):
+            previous[number] = signal.signal(number, termination)
     try:
         yield
     finally:
-        for number in numbers:
-            if signal.getsignal(number) is interrupt:
-                signal.signal(number, signal.SIG_DFL)
+        for each, handler in previous.items():
+            if signal.getsignal(each) is termination:
+                signal.signal(each, handler)
+
+
+class _Termination:
+    """Only the first signal counts, because `timeout` and a closed terminal each send two."""
+
+    def __init__(self) -> None:
+        self._process, self._is_first = os.getpid(), True
+
+    def __call__(self, number: int, _frame: FrameType | None) -> None:
+        if os.getpid() != self._process:
+            # A fork, such as a worker of a process pool, must end as its parent expects.
+            signal.signal(number, signal.SIG_DFL)
+            signal.raise_signal(number)
+        elif self._is_first:
+            self._is_first = False
+            if not callable(signal.getsignal(signal.SIGINT)):
+                raise KeyboardInterrupt
+            signal.raise_signal(signal.SIGINT)
 
 
 def _hold(number: int, _frame: FrameType | None) -> None:

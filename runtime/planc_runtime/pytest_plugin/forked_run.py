@@ -19,6 +19,7 @@ from typing import IO, NamedTuple
 
 import pytest
 
+from planc_host.held_stops import terminating_as_interrupt
 from planc_host.system_calls.forks import fork_quietly
 from planc_runtime.engine.options import Options
 from planc_runtime.pytest_plugin.execution import (
@@ -64,7 +65,10 @@ class ForkedRun:
         def work() -> None:
             os.close(self._pipe)
             os.environ.update(variables)
-            with open(write_end, "w", encoding="utf-8", buffering=1) as pipe:
+            with (
+                terminating_as_interrupt(),
+                open(write_end, "w", encoding="utf-8", buffering=1) as pipe,
+            ):
                 session.relay = lambda line: print(line, file=pipe)
                 json.dump(_run(item, options), self._ending_file)
                 self._ending_file.flush()

@@ -248,14 +248,13 @@ def test_deeply_nested_data_breaks_neither_its_run_nor_the_next(project, planc):
     assert "the deepest folders of `data` are not stored" in ScenarioSummary.read(FOLDER).remarks
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     "command",
     [
         "run --coverage",
-        "run --lf",
-        "mutate",
-        "mutate --controls",
+        pytest.param("run --lf", marks=pytest.mark.nightly),
+        pytest.param("mutate", marks=pytest.mark.nightly),
+        pytest.param("mutate --controls", marks=pytest.mark.nightly),
         "hunt --runs 3 --plant stale_read",
     ],
 )
