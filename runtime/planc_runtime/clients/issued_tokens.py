@@ -31,7 +31,7 @@ _HINTS = (
     b"token", b"secret", b"passw", b"jwt", b"credential", b"authorization", b'auth"', b"bearer",
     b"cookie", b"session", b'"sid"', b"apikey", b"api_key", b"api-key", b"access", b"private",
     b"srf", b"nonce", b"signature", b"eyj", b"passcode", b"passphrase", b'pass"', b'pwd"', b'pin"',
-    b"pin=", b'otp"', b"otp=", b"_key",
+    b"pin=", b'otp"', b"otp=", b"admin_key", b"master_key", b"signing_key", b"encryption_key",
 )  # fmt: skip
 """Looking for these is many times faster than the patterns, and most responses have none."""
 _SHORTEST_TEXT, _SHORT_ELEMENT, _LONG_LIST = 8, 14, 100
@@ -41,6 +41,8 @@ _PLURAL = re.compile(r"(?i)(tokens|secrets|passwords|credentials|cookies|api_?ke
 _END_OF_VALUE = re.compile(r"[\\<{\[]")
 _FIELD = re.compile(r"""(?i).*(=["'\\]*|["']|["']\s*:\s*)$|authorization""", re.DOTALL)
 """The start of a field, unlike that of "invalid token: expired" or "the bearer of"."""
+_SENTENCE = re.compile(r"[A-Za-z][a-z]{0,11}[.:!]?|[a-z]\w*\.[a-z_]+")
+"""The word that goes on with such a sentence, or the operation that it names."""
 _FORMAT = re.compile("|".join(TOKEN_FORMATS.values()))
 _COOKIE = re.compile(r'(?:^|, )([^=;,\s]+)="?([^;,"\s]+)')
 
@@ -168,8 +170,17 @@ def _in_text(text: str, hints: Iterable[int]) -> Iterator[str]:
         elif found := CREDENTIAL_IN_TEXT.match(text, at):
             # The pattern takes an escape or the markup after a value for a part of it.
             token = token_of(_END_OF_VALUE.split(found["value"], 1)[0])
-            if token and (_is_field(found["name"]) or looks_like_token(token)):
+            if token and (_is_field(found["name"]) or _is_labelled(found, token)):
                 yield token
+
+
+def _is_labelled(found: re.Match[str], value: str) -> bool:
+    """Return whether a value after `NAME: ` or `Bearer ` is more than the rest of a sentence."""
+    if not found["name"][-1].isspace():
+        return looks_like_token(value)
+    before = found.string[max(found.start() - len("invalid_"), 0) : found.start()]
+    is_compound = before.endswith(("_", "-")) and before != "invalid_"
+    return is_compound or not _SENTENCE.fullmatch(value)
 
 
 @lru_cache(maxsize=256)

@@ -34,7 +34,7 @@ _FIELDS = (
     re.compile(CREDENTIAL_IN_TEXT.pattern.encode()),
     re.compile(rb"""(?:\A|["'])(?P<value>[^"']{1,3})(?=\Z|["'])"""),
 )
-"""The places of a value that is too short to be told from other words: its field, or quotes."""
+"""The places of a value that is too short to differ from other words: its field, or quotes."""
 _QUOTINGS = [
     str.maketrans(each)
     for each in (

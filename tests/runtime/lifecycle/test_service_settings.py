@@ -85,7 +85,6 @@ def test_a_variable_can_still_be_named_from(project):
         "AUTH_URL=http://localhost:8080/auth/login",
         "REDIS_URL=redis://cache:6379/0",
         "DJANGO_SETTINGS_MODULE=config.settings.local",
-        "DB_PASSWORD=postgres",
     ],
 )
 def test_a_value_that_is_plainly_no_secret_stays(line):
