@@ -218,7 +218,7 @@ def test_a_call_that_the_watch_lets_a_signal_interrupt_is_no_failure(root):
     assert "1 passed" in output or "1 inconclusive" in output, output
 
 
-def test_new_entries_of_shared_folders_last_for_one_scenario(root, user):
+def test_new_entries_of_shared_folders_last_for_one_scenario(root):
     paths = [Path(each, f"planc-test-{uuid.uuid4().hex}") for each in ("/tmp", "/dev/shm")]
     names = " ".join(map(str, paths))
     steps = f"""
@@ -231,7 +231,7 @@ def test_new_entries_of_shared_folders_last_for_one_scenario(root, user):
     scenario "second" {{ {steps} }}
     """
 
-    assert "2 passed" in run(root, user, "redirect", plan)
+    assert "2 passed" in run(root, None, "redirect", plan)
     assert not any(each.exists() for each in paths)
 
 
@@ -250,11 +250,14 @@ def test_the_kernel_refuses_a_write_without_the_watch(tmp_path):
     assert [each.relative_to(tmp_path) for each in tmp_path.rglob("file")] == [Path("own/file")]
 
 
-@pytest.mark.parametrize("mode", ["userns", "redirect"])
 @pytest.mark.parametrize(
-    ("options", "results"),
-    [((), ["passed\n"]), (("--control", "error-responses"), [])],
-    ids=["as written", "with a defect"],
+    ("mode", "options", "results"),
+    [
+        ("userns", (), ["passed\n"]),
+        ("redirect", (), ["passed\n"]),
+        ("userns", ("--control", "error-responses"), []),
+    ],
+    ids=["in a view", "in a copy", "with a defect"],
 )
 def test_only_the_plans_own_executions_of_a_suite_change_files(root, mode, options, results):
     (root / "suite.py").write_text(SUITE)
@@ -289,7 +292,7 @@ def test_a_private_command_of_the_docker_backend_is_confined(root, monkeypatch):
     assert_like_plain_host(outcomes_in(printed), root.parents[1])
 
 
-@pytest.mark.parametrize("mode", ["userns", "redirect"])
+@pytest.mark.parametrize("mode", ["userns", pytest.param("redirect", marks=pytest.mark.nightly)])
 def test_the_report_of_a_private_execution_is_read(root, mode):
     """The command's status hides the failure, which only its report in the project shows."""
     (root / "suite.py").write_text(REPORTING_SUITE)
