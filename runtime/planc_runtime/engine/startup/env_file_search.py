@@ -39,16 +39,17 @@ def env_files(root: Path, plan_folder: Path, run_id: str = "") -> set[Path]:
 
 
 def _listings(top: Path, of_project: set[str]) -> Iterator[list[os.DirEntry[str]]]:
-    """A link may lead to a whole disk or in a circle, so only its own folder is listed."""
+    """List the folder of a link or of a tool, which may also be a service's, but none below it.
+
+    A link may lead to a whole disk, or in a circle.
+    """
     pending = [(str(top), False)]
     while pending:
         folder, is_link = pending.pop()
-        entries = _entries(folder)
+        yield (entries := _entries(folder))
         names = {each.name for each in entries}
-        if folder not in of_project and is_made_by_tool(os.path.basename(folder), names):
-            continue
-        yield entries
-        for entry in () if is_link else entries:
+        is_made = folder not in of_project and is_made_by_tool(os.path.basename(folder), names)
+        for entry in () if is_link or is_made else entries:
             with suppress(OSError):
                 if entry.is_dir():
                     pending.append((entry.path, entry.is_symlink()))
