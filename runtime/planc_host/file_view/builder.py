@@ -12,24 +12,24 @@ import json
 import os
 import socket
 import stat
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import partial
 from itertools import accumulate, dropwhile
 from typing import NamedTuple, NoReturn
 
 from planc_host.file_view import overlay
+from planc_host.file_view.foreign_owners import imitate, is_own
 from planc_host.file_view.layer_store import LayerStore
+from planc_host.file_view.layout import KERNEL_FOLDERS, Layout
 from planc_host.file_view.mount_table import MountTable, is_below
 from planc_host.system_calls import namespaces
 from planc_host.system_calls.forks import fork_quietly
 
-_OF_KERNEL = ("/proc", "/sys", "/dev")
 _SHARED_MEMORY = "/dev/shm"
 _DATA_FOLDERS = (
     "/tmp", "/var/tmp", "/var/lib", "/var/log", "/var/cache", "/var/www", "/usr/local/var",
 )  # fmt: skip
 """Folders of root in which users commonly have files."""
-_UNMAPPED = 65534
-"""The id that a user namespace shows for an owner that it lacks."""
 _MAX_COPY = 64 << 20
 _MAX_REPLY = 1 << 17
 
@@ -44,8 +44,11 @@ class FileView(NamedTuple):
     """System V objects outlive their programs as files do, so the view has its own."""
     user: int
     """The user namespace that owns the view."""
-    layers: dict[str, str]
-    """The folder with the changes below each mount point, relative to `store`."""
+    layout: Layout
+
+    @property
+    def layers(self) -> Mapping[str, str]:
+        return self.layout.layers
 
     @property
     def descriptors(self) -> tuple[int, ...]:
@@ -58,13 +61,20 @@ class FileView(NamedTuple):
 
 
 def create(
-    store: str, real: str, project: str, *, redirects: bool = True, as_user: bool = False
+    store: str,
+    real: str,
+    project: str,
+    *,
+    redirects: bool = True,
+    as_user: bool = False,
+    foreign: Sequence[str] = (),
 ) -> FileView:
     """Build a view. Raises OSError, also if the project or the home directory cannot be shown.
 
     `real` is the folder that stays as it is, and `store` is a new folder in it for the changes.
     Neither path may have links. For `redirects`, see `overlay.without_redirects`. With `as_user`,
     the view gets a new user namespace, which a process must join before it can enter the view.
+    `foreign` has folders of other owners that must be writable from the start.
     """
     named = (project, os.path.expanduser("~"), os.environ.get("TMPDIR", "/tmp"))
     needed = [os.path.realpath(each) for each in named if os.access(each, os.R_OK | os.X_OK)]
@@ -72,13 +82,16 @@ def create(
     with receiver:
         with sender:
             if not (child := fork_quietly()):
-                _build_and_send(lambda: _build(store, real, needed, redirects), as_user, sender)
+                builder = partial(_Builder, store, real, needed, foreign, redirects)
+                _build_and_send(lambda: _build(store, builder), as_user, sender)
         reply, descriptors, _, _ = socket.recv_fds(receiver, _MAX_REPLY, 5)
     os.waitpid(child, 0)
     if not descriptors:
         raise OSError(*json.loads(reply or '[0, "its builder was terminated"]'))
+    for each in descriptors:
+        os.set_inheritable(each, False)
     namespace, root, kept, ipc, user = descriptors
-    return FileView(namespace, root, kept, ipc, user, json.loads(reply))
+    return FileView(namespace, root, kept, ipc, user, Layout(*json.loads(reply)))
 
 
 def _build_and_send(build: Callable[[], FileView], as_user: bool, to: socket.socket) -> NoReturn:
@@ -88,21 +101,21 @@ def _build_and_send(build: Callable[[], FileView], as_user: bool, to: socket.soc
         namespaces.private_mounts()
         namespaces.unshare(os.CLONE_NEWIPC)
         view = build()
-        socket.send_fds(to, [json.dumps(view.layers).encode()], view.descriptors)
+        socket.send_fds(to, [json.dumps(view.layout).encode()], view.descriptors)
     except OSError as error:
         to.send(json.dumps([error.errno, error.strerror, error.filename]).encode())
     finally:
         os._exit(0)
 
 
-def _build(store: str, real: str, needed: Sequence[str], redirects: bool) -> FileView:
+def _build(store: str, builder: Callable[[MountTable], _Builder]) -> FileView:
     """All layers are in memory if the store's file system is unfit, as NFS and overlayfs are."""
     mounts = MountTable()
     os.mkdir(store)
     with contextlib.suppress(OSError):
-        return _Builder(store, real, needed, redirects, mounts).build()
+        return builder(mounts).build()
     namespaces.mount("tmpfs", store, kind="tmpfs")
-    return _Builder(store, real, needed, redirects, mounts).build()
+    return builder(mounts).build()
 
 
 class _NotShown(OSError):
@@ -111,11 +124,17 @@ class _NotShown(OSError):
 
 class _Builder:
     def __init__(
-        self, store: str, real: str, needed: Sequence[str], redirects: bool, mounts: MountTable
+        self,
+        store: str,
+        real: str,
+        needed: Sequence[str],
+        foreign: Sequence[str],
+        redirects: bool,
+        mounts: MountTable,
     ) -> None:
         self._store, self._real, self._needed = store, real, (real, *needed)
         self._root = f"{store}/root"
-        self._mounts = mounts
+        self._mounts, self._foreign = mounts, foreign
         self._layers: dict[str, str] = {}
         self._layer_store = LayerStore(store)
         options = self._layer_store.options
@@ -135,7 +154,7 @@ class _Builder:
             os.open(self._store, os.O_PATH),
             os.open("/proc/self/ns/ipc", os.O_RDONLY),
             os.open("/proc/self/ns/user", os.O_RDONLY),
-            self._layers,
+            Layout(self._layers, self._real, list(self._mounts.kinds), self._copies_any_owner),
         )
         namespaces.replace_root(self._root)
         return view
@@ -152,7 +171,7 @@ class _Builder:
             folder = os.path.dirname(folder)
 
     def _show(self, path: str) -> None:
-        if path in _OF_KERNEL:
+        if path in KERNEL_FOLDERS:
             namespaces.bind(path, self._root + path, recursive=True)
             if is_below(_SHARED_MEMORY, path) and _is_plain_folder(_SHARED_MEMORY):
                 self._show(_SHARED_MEMORY)
@@ -197,7 +216,7 @@ class _Builder:
         known = [e for e in (*self._mounts.kinds, *self._needed) if is_below(e, path)]
         for name in sorted({*names, *(os.path.relpath(e, path).split("/")[0] for e in known)}):
             entry = os.path.join(path, name)
-            if entry in _OF_KERNEL:
+            if entry in KERNEL_FOLDERS:
                 os.mkdir(self._root + entry)
             self._show(entry)
 
@@ -207,7 +226,7 @@ class _Builder:
         if status.st_size <= _MAX_COPY and os.access(path, os.W_OK):
             with open(path, "rb") as source, open(target, "wb") as copy:
                 copy.write(source.read(_MAX_COPY))
-            _imitate(target, status)
+            imitate(target, status)
             return
         if not os.path.exists(target):
             os.close(os.open(target, os.O_CREAT))
@@ -222,7 +241,7 @@ class _Builder:
         layer = self._layer_store.new_layer(stays_empty=stays_empty)
         changes = f"{self._store}/{layer}/{overlay.CHANGES}"
         if not is_autofs:
-            _imitate(changes, os.stat(path))
+            imitate(changes, os.stat(path))
         if not self._copies_any_owner:
             for way in ways:
                 _copy_foreign_folders(path, way, changes)
@@ -230,7 +249,7 @@ class _Builder:
 
     def _ways_to_users_files(self, path: str) -> Iterator[list[str]]:
         """Yield the folders between a mount point and each usual place for data in that mount."""
-        for wanted in (*self._needed, *_DATA_FOLDERS):
+        for wanted in (*self._needed, *self._foreign, *_DATA_FOLDERS):
             if is_below(wanted, path) and _is_plain_folder(wanted):
                 names = os.path.relpath(wanted, path).split("/")
                 way = list(accumulate(names, os.path.join, initial=path))[1:]
@@ -252,25 +271,11 @@ def _copy_foreign_folders(path: str, way: list[str], changes: str) -> None:
 
     overlayfs would copy them at the first write, but fails if a user namespace lacks the owner.
     """
-    for folder in reversed(list(dropwhile(_is_own, reversed(way)))):
+    for folder in reversed(list(dropwhile(is_own, reversed(way)))):
         copy = os.path.join(changes, os.path.relpath(folder, path))
         os.makedirs(copy, exist_ok=True)
-        _imitate(copy, os.stat(folder))
-
-
-def _is_own(path: str) -> bool:
-    status = os.stat(path)
-    owner = (status.st_uid, status.st_gid)
-    return owner == (os.geteuid(), os.getegid()) and _UNMAPPED not in owner
+        imitate(copy, os.stat(folder))
 
 
 def _is_plain_folder(path: str) -> bool:
     return os.path.isdir(path) and os.path.realpath(path) == path
-
-
-def _imitate(path: str, original: os.stat_result) -> None:
-    with contextlib.suppress(OSError):
-        os.chown(path, original.st_uid, original.st_gid)
-    # The owner must be able to remove what a killed run leaves behind.
-    os.chmod(path, stat.S_IMODE(original.st_mode) | stat.S_IRWXU * stat.S_ISDIR(original.st_mode))
-    os.utime(path, ns=(original.st_atime_ns, original.st_mtime_ns))

@@ -17,3 +17,11 @@ def note(clause: str) -> None:
 
 def noted() -> list[str]:
     return list(_met)
+
+
+def of_view(deed: str) -> str:
+    """Return the clause for something that the view has done differently."""
+    return (
+        f"planc's private view of the files {deed}, so the service may be healthy without it; "
+        "keep such files in `{node.data}`"
+    )

@@ -98,10 +98,19 @@ def enter_user_namespace() -> None:
     _write("/proc/self/gid_map", f"{gid} {gid} 1")
 
 
-def drop_capabilities() -> None:
-    """Give up the capabilities that a process has after it has joined a user namespace."""
+def use_capabilities(are_used: bool) -> bool:
+    """Turn the capabilities of this thread on or off, and return whether any was on.
+
+    A process has all of them in a user namespace that it has joined, until it executes a program.
+    """
     header = ctypes.create_string_buffer(struct.pack("=Ii", _CAPABILITY_VERSION_3, 0))
-    _check(_libc.capset(header, bytes(24)), "capset")
+    # The effective, permitted and inheritable sets, for the lower and the upper 32 bits.
+    sets = (ctypes.c_uint32 * 6)()
+    _check(_libc.capget(header, sets), "capget")
+    were_used = bool(sets[0])
+    sets[0], sets[3] = sets[1] * are_used, sets[4] * are_used
+    _check(_libc.capset(header, sets), "capset")
+    return were_used
 
 
 def private_mounts() -> None:
@@ -142,6 +151,15 @@ def bind_read_only(source: str, target: str) -> None:
     except OSError:
         _libc.umount(os.fsencode(target))
         raise
+
+
+def forget_unused_names(point: str) -> None:
+    """Empty the kernel's cache of the names on a mount, except for those that are in use."""
+    were_used = use_capabilities(True)
+    try:
+        mount("", point, _MS_REMOUNT)
+    finally:
+        use_capabilities(were_used)
 
 
 def replace_root(folder: str) -> None:

@@ -104,6 +104,8 @@ class ScenarioConfig:
     """The refusals of a failed run. With any, this run omits the faults, and looks for them."""
     usual_refusals: frozenset[Refusal] = frozenset()
     """The refusals in which a comparison run has ended too."""
+    repairs_view: bool = True
+    """See `Settings`."""
     follows_each_write: bool = False
     """True if an earlier run has shown that the writes of `explore together` may have jobs."""
     fallback: TriggerFallback | None = field(default=None, kw_only=True, compare=False)

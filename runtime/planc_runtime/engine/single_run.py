@@ -231,6 +231,7 @@ def _settings_of(config: ScenarioConfig, seed: int, work: WorkFolder) -> Setting
         may_adopt=_may_adopt(declaration),
         project=config.root,
         links=work.path.parent,
+        repairs_view=config.repairs_view,
     )
 
 

@@ -77,6 +77,8 @@ class Settings:
     """The root of the user's project. No node may change it, or any other file of the user."""
     links: Path | None = None
     """A folder above `directory` that the backend may fill with links to the project's files."""
+    repairs_view: bool = True
+    """False if no call of a program may be intercepted only because its view might refuse it."""
 
 
 class FaultHandle(Protocol):
@@ -439,6 +441,15 @@ class IsolatesFiles(Protocol):
         Each names the isolation, the path and a remedy, and rests on what the kernel did. Any of
         them makes every failure of the run inconclusive. A run that passes is not asked.
         """
+
+
+@runtime_checkable
+class InterceptsFileCalls(Protocol):
+    """A world that obeys `Settings.repairs_view`."""
+
+    @property
+    def may_have_interrupted(self) -> bool:
+        """True if a program gets signals that make an intercepted call fail with EINTR."""
 
 
 @runtime_checkable

@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from planc_host.file_view import hindrances
+from planc_host.file_view.entered_view import Entered
 from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backends.sim import native_sockets
 from planc_runtime.backends.sim.event_loop import SimLoop
@@ -78,7 +79,7 @@ class SimWorld(FaultMixin, WatchedWorld):
 
     def hindrances(self) -> Sequence[str]:
         """See `IsolatesFiles`."""
-        return hindrances.noted()
+        return hindrances.noted() + (Entered.view.stale_readers() if Entered.view else [])
 
     def _refuse_real_sockets(self, node: str | None) -> None:
         if self.incarnations and native_sockets.real_sockets() - self.real_sockets:

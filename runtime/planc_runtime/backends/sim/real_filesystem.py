@@ -12,9 +12,10 @@ from typing import Any
 from planc_host.system_calls import descriptors
 from planc_runtime.backend_support.sparse_files import PAGE, nonzero_chunks
 from planc_runtime.backends.sim.file_content import Content
+from planc_runtime.backends.sim.view_repairs import REPAIRED, repairing
 
-real: Any = SimpleNamespace(**vars(os))
-"""The module `os` as it was before any simulation began."""
+real: Any = SimpleNamespace(**vars(os) | {e: repairing(e) for e in REPAIRED if hasattr(os, e)})
+"""The module `os` as it was before any simulation began, on a plain file system."""
 REAL_OPEN = io.open
 
 Key = tuple[int, int]

@@ -17,6 +17,11 @@ from planc_runtime.session_request import ANY_CHECK
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run, runs_for
 
+_WITH_PLAIN_CALLS = (
+    "the scenario was repeated without the repairs of planc's private view of the files, because "
+    "a program's frequent signals can interrupt them; give its handlers SA_RESTART to avoid that"
+)
+
 # The other modules of this package are imported late, because most scenarios need none of them.
 
 
@@ -56,6 +61,10 @@ def _with_one_seed(config: ScenarioConfig) -> Decision[Outcome]:
 
 def _with_fixed_faults(config: ScenarioConfig) -> Decision[Outcome]:
     outcome = yield from _stress_and_declared(config)
+    if is_judged(outcome.summary) and any(each.notes.needs_plain_calls for each in outcome.runs):
+        config = replace(config, repairs_view=False)
+        outcome = yield from _stress_and_declared(config)
+        outcome = outcome.amended(remarks=[_WITH_PLAIN_CALLS, *outcome.summary.remarks])
     if is_judged(outcome.summary) and any(each.notes.needs_closer_look for each in outcome.runs):
         config = replace(config, follows_each_write=True)
         outcome = yield from _stress_and_declared(config)

@@ -13,10 +13,12 @@ from pathlib import Path
 from typing import Protocol
 
 from planc_host.atomic_files import discard
+from planc_host.file_view.entered_view import Entered, EnteredView
 from planc_host.network_mode_variable import LOOPBACK, REDIRECT, USERNS, VARIABLE
 from planc_host.output_folders import SANDBOX_STORE
 from planc_runtime.interfaces.backend import Settings
 lazy from planc_host.file_view import builder, package_bytecode
+lazy from planc_host.file_view.foreign_owners import foreign_folders
 lazy from planc_host.system_calls import namespaces
 lazy from planc_runtime.engine.isolation.project_in_copy import ProjectInCopy
 
@@ -52,26 +54,26 @@ def _view(settings: Settings, project: Path, store: Path) -> PrivateFiles | None
 class _View:
     def __init__(self, settings: Settings, project: Path, store: Path, as_user: bool) -> None:
         self._settings, self._as_user = settings, as_user
-        real = str(store.parent)
-        self._view = builder.create(str(store), real, os.path.realpath(project), as_user=as_user)
+        real, root = str(store.parent), os.path.realpath(project)
+        foreign = foreign_folders(root) if as_user else ()
+        self._view = builder.create(str(store), real, root, as_user=as_user, foreign=foreign)
 
     def enter(self) -> Settings:
         folder = os.getcwd()
+        Entered.view = EnteredView(self._view.layout, self._view.store, os.getgroups())
         if self._as_user:
             namespaces.enter(self._view.user, os.CLONE_NEWUSER)
         self._view.enter()
         os.chdir(folder)
         if os.geteuid():
-            namespaces.drop_capabilities()
-        self._close_descriptors()
+            namespaces.use_capabilities(False)
+        for each in set(self._view.descriptors) - {self._view.store}:
+            os.close(each)
         return self._settings
 
     def close(self) -> None:
         store = Path(f"/proc/self/fd/{self._view.store}")
         package_bytecode.keep({point: store / each for point, each in self._view.layers.items()})
-        self._close_descriptors()
-
-    def _close_descriptors(self) -> None:
         for each in self._view.descriptors:
             os.close(each)
 

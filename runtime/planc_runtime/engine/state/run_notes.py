@@ -145,6 +145,8 @@ class RunNotes:
     """The workloads whose load ended in an outage, which then got the whole patience."""
     explorations: list[tuple[float, float]] = field(default_factory=list)
     """The periods of `explore together`, whose trials break connections as faults do."""
+    needs_plain_calls: bool = False
+    """True if it has not passed, and the repairs of its view may have disturbed a program."""
     needs_closer_look: bool = False
     """True if `explore together` has ended the run, because its writes may have jobs."""
     began_with_data: bool = False

@@ -41,6 +41,7 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.backend import (
     HasRemarks,
     HasWeakerModes,
+    InterceptsFileCalls,
     IsolatesFiles,
     ReportsBreakage,
     ReportsUnsupported,
@@ -349,6 +350,8 @@ class ScenarioOutcome:
             self.topology.world,
             self.recorder.summary.verdict is ScenarioVerdict.PASSED,
         )
+        if not has_passed and isinstance(world, InterceptsFileCalls):
+            self.recorder.notes.needs_plain_calls = world.may_have_interrupted
         if not has_passed and isinstance(world, HasWeakerModes) and (weakness := world.weakness()):
             docket.remark(weakness, leads=True)
         description.not_executed = [

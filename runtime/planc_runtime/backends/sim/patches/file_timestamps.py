@@ -11,10 +11,10 @@ from planc_runtime.backends.sim.file_durability_model import File
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.patches.path_operations import absolute_path
 from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.real_filesystem import key_of
+from planc_runtime.backends.sim.real_filesystem import key_of, real
 
 _NANO = 1_000_000_000
-_real = {name: getattr(os, name) for name in ("stat", "lstat", "fstat", "utime")}
+_real = {name: getattr(real, name) for name in ("stat", "lstat", "fstat", "utime")}
 
 
 def apply(patches: Patches) -> None:
@@ -24,18 +24,15 @@ def apply(patches: Patches) -> None:
         ("fstat", _fstat),
         ("utime", _utime),
     ):
-        real = _real[name]
-        patches.function(os, name, per_process(real, simulated, nodes_only=True))
+        patches.function(os, name, per_process(_real[name], simulated, nodes_only=True))
 
 
 def _wrap_path_stat(name: str) -> Any:
-    real = _real[name]
-
     def stat(process: Process, path: Any, **where: Any) -> os.stat_result:
         if isinstance(path, int):
             return _fstat(process, path)
         path = absolute_path(process, path, where.get("dir_fd"))
-        found = real(path, **where)
+        found = _real[name](path, **where)
         disk = process.host.disk
         return _timed(found, disk.known(key_of(found))) if disk.holds(path) else found
 

@@ -16,6 +16,7 @@ from planc_runtime.backends.sim.file_descriptors import Descriptor, begin_sync, 
 from planc_runtime.backends.sim.io_steps import file_step
 from planc_runtime.backends.sim.patches.path_operations import absolute_path
 from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.real_filesystem import real
 from planc_runtime.backends.sim.sqlite import c_api as c
 from planc_runtime.backends.sim.sqlite.files import DatabaseFile
 from planc_vocabulary.io_steps import Verb
@@ -29,7 +30,7 @@ _JULIAN_1970 = 210_866_760_000_000
 
 _files: dict[int, DatabaseFile] = {}
 _numbers = itertools.count(1)
-_real = {name: getattr(os, name) for name in ("unlink", "access", "stat", "getpid")}
+_real = {name: getattr(real, name) for name in ("unlink", "access", "stat", "getpid")}
 
 
 @cache

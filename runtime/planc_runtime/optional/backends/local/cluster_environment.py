@@ -15,6 +15,7 @@ from pathlib import Path
 from random import Random
 from typing import TYPE_CHECKING, Any
 
+from planc_host.file_view.stale_views import stale_readers
 from planc_host.output_folders import JOURNALS
 from planc_runtime.backend_support.data_path import make_folder, short_data_path
 from planc_runtime.backend_support.io_steps.intercepted_world import InterceptedWorld
@@ -93,6 +94,7 @@ class LocalWorld(InterceptedWorld):
         self._settings = settings
         self._network = network
         self._supervisor = supervisor
+        supervisor.repairs_view = settings.repairs_view
         self._host_faults = LocalHostFaults(supervisor, settings.seed)
         self._private = PrivateProject()
         self._commands = CommandLauncher(supervisor, settings, self._private)
@@ -154,7 +156,16 @@ class LocalWorld(InterceptedWorld):
 
     def hindrances(self) -> Sequence[str]:
         """See `IsolatesFiles`."""
-        return list(self._supervisor.hindrances)
+        found = list(self._supervisor.hindrances)
+        if (view := self._private.view) is not None:
+            pids = [pid for node in self._nodes.values() for pid in self._pids(node)]
+            found += stale_readers(view.layers, pids)
+        return found
+
+    @property
+    def may_have_interrupted(self) -> bool:
+        """See `InterceptsFileCalls`."""
+        return self._supervisor.may_have_interrupted
 
     async def create_node(self, name: str, ports: dict[str, int]) -> LocalNode:
         return self.node(self.place(name, ports))

@@ -10,11 +10,14 @@ from typing import Any
 
 from planc_host.atomic_files import discard
 from planc_host.file_view import package_bytecode
+from planc_host.file_view.foreign_owners import foreign_folders
+from planc_host.network_mode_variable import USERNS
 from planc_host.output_folders import SANDBOX_STORE
 from planc_runtime.backend_support.inspection_server import InspectionServer
 from planc_runtime.backend_support.node_inspection import InspectedNode
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.sandboxes import SandboxHolder
+from planc_runtime.optional.linux.detection import network_mode
 from planc_runtime.optional.linux.netns.rpc_client import NetnsClient, NetnsError
 
 
@@ -31,9 +34,15 @@ class LocalView:
         self._rpc, self._pid_of = rpc, pid_of
         self._store = directory.resolve() / SANDBOX_STORE
         self._real, self._project = str(self._store.parent), os.path.realpath(project)
+        is_root = network_mode.select().name != USERNS
+        foreign = () if is_root else foreign_folders(self._project)
         try:
             layers, self._descriptors = rpc.exchange(
-                "create_view", store=str(self._store), real=self._real, project=self._project
+                "create_view",
+                store=str(self._store),
+                real=self._real,
+                project=self._project,
+                foreign=foreign,
             )
         except NetnsError:
             discard(str(self._store))

@@ -120,6 +120,12 @@ class HostFaultInjector:
         assert self._broker is not None
         command_syncs.report_syncs(self._broker, record)
 
+    def note_unsynced_arrival(self, path: str) -> None:
+        """Record a file whose writes no journal has seen, because it was somewhere else."""
+        for journal in self._journals:
+            if journal.holds(path):
+                journal.record_untracked("a file that was moved into `{node.data}` without a sync")
+
     def use_proxy(
         self, prefix: str, address: str, localhost: Iterable[tuple[int, str]] | None = None
     ) -> None:

@@ -13,6 +13,7 @@ from __future__ import annotations
 import os
 import select
 import socket
+from collections.abc import Sequence
 from functools import cached_property
 from typing import Any, NamedTuple
 
@@ -72,7 +73,7 @@ class NetnsServer:
         self._dns_sockets: dict[int, tuple[str, socket.socket]] = {}
         """The DNS socket of each host with the host's name, by descriptor."""
         self._name_servers: set[str] = set()
-        self._view: builder.FileView | None = None
+        self.view: builder.FileView | None = None
         self.sandbox: int | None = None
         """The process that holds the namespaces of sandboxed nodes."""
 
@@ -134,8 +135,8 @@ class NetnsServer:
             sandbox_holder.enter(self.sandbox)
         else:
             if view:
-                assert self._view is not None
-                self._view.enter()
+                assert self.view is not None
+                self.view.enter()
             namespaces.private_mounts()
         self._names.show(name)
 
@@ -179,15 +180,17 @@ class NetnsServer:
         self._dns_sockets[listener.fileno()] = (name, listener)
         self.channel.register(listener, select.EPOLLIN)
 
-    def _do_create_view(self, store: str, real: str, project: str) -> WithDescriptors:
-        view = self._view = builder.create(store, real, project)
+    def _do_create_view(
+        self, store: str, real: str, project: str, foreign: Sequence[str] = ()
+    ) -> WithDescriptors:
+        view = self.view = builder.create(store, real, project, foreign=foreign)
         return WithDescriptors(view.layers, [view.root, view.store])
 
     def _do_create_sandbox(self, real: str, project: str, withheld: str | None) -> object:
         from planc_runtime.optional.linux.netns import sandbox_holder
 
-        assert self._view is not None
-        holder = sandbox_holder.start(self._view, project, real, withheld)
+        assert self.view is not None
+        holder = sandbox_holder.start(self.view, project, real, withheld)
         self.sandbox = holder.pid
         return holder
 

@@ -8,8 +8,8 @@ timers that they never start. So a source of frequent signals must be set up as 
 from __future__ import annotations
 
 import signal
+from typing import Protocol
 
-from planc_runtime.backend_support.seat import Seat
 from planc_runtime.optional.linux.syscalls.caller_state import Caller, signed
 
 _FLAGS, _RESTART, _IGNORE = 8, 0x1000_0000, 1
@@ -40,10 +40,18 @@ def _lacks_restart(caller: Caller, action: int) -> bool:
     return is_handler and not (caller.number(action + _FLAGS) or 0) & _RESTART
 
 
+class SignalListener(Protocol):
+    """See `Seat`."""
+
+    def note_interruptible(self, clause: str) -> None: ...
+
+    def refuse_guard(self, reason: str) -> bool: ...
+
+
 class SignalWatch:
     """The watch over the programs of one node supervisor."""
 
-    def __init__(self, seat: Seat, who: str, last: int) -> None:
+    def __init__(self, seat: SignalListener, who: str, last: int) -> None:
         """`last` is the signal that the supervisor sends just before it kills."""
         self._seat, self._who, self._final = seat, who, _FINAL | _ON_REQUEST | {last}
         self._interrupting: set[int] = set()

@@ -112,6 +112,10 @@ class SupervisorClient:
         """The `folder` of the run's seat and its `own` directories, if programs are guarded."""
         self.hindrances: dict[str, None] = {}
         """The first differences from a plain file system that programs have met."""
+        self.repairs_view = False
+        """True if the file calls that a view would refuse are intercepted and completed."""
+        self.may_have_interrupted = False
+        """True if a program gets signals that make such calls fail with EINTR."""
         self._loop = asyncio.get_running_loop()
         self._ready: asyncio.Future[None] = self._loop.create_future()
         self._reader = self._loop.create_task(self._read())
@@ -199,6 +203,7 @@ class SupervisorClient:
             view=view,
             sandbox=sandbox,
             confinement=confinement,
+            repairs_with_groups=os.getgroups() if view and self.repairs_view else None,
             # No neighbour sees what a program does in a view.
             seat=None if view else self.seat,
             descriptors=None if auxiliary else original_descriptor_limit(),
@@ -307,6 +312,8 @@ class SupervisorClient:
             case "hindered":
                 if len(self.hindrances) < _MOST_HINDRANCES:
                     self.hindrances[message["text"]] = None
+            case "interruptible":
+                self.may_have_interrupted = True
             case "refused":
                 del self._incarnations[incarnation.key]
                 incarnation.started.set_exception(CannotRun(message["reason"]))

@@ -30,6 +30,7 @@ from planc_runtime.optional.linux.process.log_limit import BoundedLog
 from planc_runtime.optional.linux.supervisor import coverage_flush
 from planc_runtime.optional.linux.supervisor.json_lines import LineBuffer, Message, encode
 from planc_runtime.optional.linux.supervisor.spawn import Program, SpawnError, spawn
+from planc_runtime.optional.linux.supervisor.view_watch import ViewWatch, WatchedView
 from planc_runtime.optional.linux.syscalls import seccomp, syscall_sets
 from planc_runtime.optional.linux.syscalls.syscall_sets import SyscallRule
 lazy from planc_host.confinement import Confinement
@@ -41,8 +42,11 @@ if TYPE_CHECKING:
 
 
 class NodeSupervisor:
-    def __init__(self, key: str, channel: socket.socket, host_proc: int) -> None:
+    def __init__(
+        self, key: str, channel: socket.socket, host_proc: int, view: WatchedView | None = None
+    ) -> None:
         """`host_proc` is a descriptor of the /proc that the test process sees."""
+        self._view = view
         self._key = key
         self._host_proc = host_proc
         self._channel = channel
@@ -121,6 +125,8 @@ class NodeSupervisor:
         is_watched = bool(confinement and start.get("sees_paths"))
         watched = for_faults + (syscall_sets.CONFINEMENT if is_watched else ())
         holds_calls = for_faults and not (is_watched and _only_connections(for_faults))
+        if self._view is not None:
+            watched += self._view.rules
         program = Program(
             start["argv"],
             env,
@@ -153,6 +159,9 @@ class NodeSupervisor:
                 )
             if start.get("seat"):
                 self._guard(start["seat"], env, watched)
+            if self._view is not None:
+                ViewWatch(self._view, self._injector, for_faults, self._send_message)
+                self._is_guarded = True
             if not holds_calls:
                 seccomp.hand_over_cpu(listener)
             if accesses := (start.get("files") or {}).get("accesses"):

@@ -25,6 +25,7 @@ from planc_runtime.optional.linux.process import libc, process_tree_signals
 from planc_runtime.optional.linux.supervisor.json_lines import LineBuffer, Message, Outbox, encode
 from planc_runtime.optional.linux.supervisor.node_supervisor import NodeSupervisor
 from planc_runtime.optional.linux.supervisor.reaper import fork_reaper, watch
+from planc_runtime.optional.linux.supervisor.view_watch import WatchedView
 lazy from planc_host.confinement import Confinement
 lazy from planc_host.shared_temporary_folders import Claims
 
@@ -201,6 +202,13 @@ def _enter_host(server: NetnsServer, message: Message, channel: socket.socket) -
     return True
 
 
+def _watched_view(message: Message, server: NetnsServer | None) -> WatchedView | None:
+    groups = message.get("repairs_with_groups")
+    if server is None or server.view is None or groups is None or not message["listen"]:
+        return None
+    return WatchedView(server.view.layout, server.view.store, groups)
+
+
 def _supervise_node(
     message: Message, channel: socket.socket, inherited: int, server: NetnsServer | None = None
 ) -> NoReturn:
@@ -209,11 +217,11 @@ def _supervise_node(
     try:
         host_proc = os.open("/proc", os.O_PATH)
         if server is None or _enter_host(server, message, channel):
-            libc.close_all_but(
-                channel.fileno(), host_proc, *([inherited] if server is None else [])
-            )
+            view = _watched_view(message, server)
+            kept = [inherited] if server is None else [view.store] if view else []
+            libc.close_all_but(channel.fileno(), host_proc, *kept)
             libc.set_process_name(f"sup {message['key']}")
-            NodeSupervisor(message["key"], channel, host_proc).run(message)
+            NodeSupervisor(message["key"], channel, host_proc, view).run(message)
             status = 0
     except BaseException:
         sys.excepthook(*sys.exc_info())

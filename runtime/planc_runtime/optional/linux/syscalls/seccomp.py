@@ -20,7 +20,7 @@ from planc_runtime.optional.linux.syscalls.syscall_sets import Architecture, Sys
 NO_NEW_PRIVS = 38
 SET_FILTER, _NEW_LISTENER, _WAIT_KILLABLE = 1, 8, 32
 _RECEIVE, _SEND, _WAITS = 0xC050_2100, 0xC018_2101, 0x4008_2102
-_ADD, _AND_SEND = 0x4018_2103, 2
+_ADD, _AT_NUMBER, _AND_SEND = 0x4018_2103, 1, 2
 _SET_FLAGS, _SYNC_WAKE_UP = 0x4008_2104, 1
 _CONTINUE = 1
 _NOTIFICATION = struct.Struct("=QIIiIQ6Q")
@@ -123,6 +123,11 @@ def return_descriptor(listener: int, call: Call, descriptor: int, *, inherited: 
             raise
         return False
     return True
+
+
+def replace_descriptor(listener: int, call: Call, number: int, by: int, flags: int) -> None:
+    """Do what dup3(2) does, from this process into a caller. Raises OSError."""
+    fcntl.ioctl(listener, _ADD, _ADDED.pack(call.id, _AT_NUMBER, by, number, flags & os.O_CLOEXEC))
 
 
 def write(listener: int, call: Call, address: int, content: bytes) -> None:

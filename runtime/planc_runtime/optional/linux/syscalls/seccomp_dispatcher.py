@@ -32,6 +32,10 @@ class SyscallBroker:
         self._listeners: dict[int, tuple[SyscallRule, Callable[[Call], object]]] = {}
         self.gate: Callable[[Call], object] = self.dispatch
         """Receives every call first. A replacement responds to it, or passes it to `dispatch`."""
+        self.stand_in: Callable[[Call], int | None] | None = None
+        """May execute a call that is about to continue, and then returns its error or 0."""
+        self._unanswered: dict[tuple[int, ...], int] = {}
+        """The result of such a call that a signal has interrupted, for its repetition."""
         self._interrupted = 0
         self.expects_call = False
         """Set by a gate if a call follows at once. Awaiting it saves a turn of the loop."""
@@ -80,10 +84,19 @@ class SyscallBroker:
 
     def respond(self, call: Call, error: int = 0) -> bool:
         """Continue a call, or fail it with `error`. Return False if the caller no longer waits."""
-        was_waiting = seccomp.respond(self._listener, call, error)
+        if error or (result := self._result_of_stand_in(call)) is None:
+            was_waiting = seccomp.respond(self._listener, call, error)
+        elif not (was_waiting := seccomp.finish(self._listener, call, -result)):
+            self._unanswered[call.thread, call.number, *call.arguments] = result
         if not was_waiting:
             self._interrupted = call.id
         return was_waiting
+
+    def _result_of_stand_in(self, call: Call) -> int | None:
+        if self.stand_in is None:
+            return None
+        earlier = self._unanswered.pop((call.thread, call.number, *call.arguments), None)
+        return self.stand_in(call) if earlier is None else earlier
 
     @property
     def has_answered_too_late(self) -> bool:
@@ -99,6 +112,10 @@ class SyscallBroker:
     def finish(self, call: Call, value: int) -> bool:
         """Make a call return a value without executing it."""
         return seccomp.finish(self._listener, call, value)
+
+    def replace_descriptor(self, call: Call, number: int, by: int, flags: int) -> None:
+        """Replace a descriptor of a blocked caller. Raises OSError."""
+        seccomp.replace_descriptor(self._listener, call, number, by, flags)
 
     def write(self, call: Call, address: int, content: bytes) -> None:
         """Write to the memory of a blocked caller. Raises OSError."""

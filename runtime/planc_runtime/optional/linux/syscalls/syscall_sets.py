@@ -148,6 +148,17 @@ SHARING = (
     *(SyscallRule(each, ((0, _ANY_BIT),)) for each in ("shmget", "semget", "msgget")),
 )
 """Calls by which a program can reach something that a neighbour sees, and `SIGNALS`."""
+NEW_NAMES = tuple(map(SyscallRule, ("rename", "renameat", "renameat2", "link", "linkat")))
+"""Calls that fail between two mounts."""
+CHANGES = (
+    SyscallRule("open", ((1, _CHANGES),)),
+    SyscallRule("openat", ((2, _CHANGES),)),
+    *(each for each in NAMES if not each.when and each not in NEW_NAMES),
+    *map(SyscallRule, ("truncate", "mknod", "mknodat", "chmod", "fchmodat", "fchmodat2", "bind")),
+    *map(SyscallRule, ("chown", "lchown", "fchown", "fchownat", "setxattr")),
+    *map(SyscallRule, ("utime", "utimes", "utimensat")),
+)
+"""The other calls that make overlayfs copy a file or a folder."""
 _INTERNET = 2
 """A bit that is set in AF_INET and AF_INET6, and in few other families."""
 SOCKETS = (SyscallRule("socket", ((0, _INTERNET),)),)
@@ -221,7 +232,7 @@ ARCHITECTURES = {
             "stat": 4, "lstat": 6, "newfstatat": 262, "statx": 332, "access": 21,
             "faccessat": 269, "faccessat2": 439, "readlink": 89, "readlinkat": 267, "chdir": 80,
             "execve": 59, "execveat": 322, "fchmodat2": 452,
-            "chown": 92, "lchown": 94, "fchownat": 260, "utime": 132, "utimes": 235,
+            "chown": 92, "fchown": 93, "lchown": 94, "fchownat": 260, "utime": 132, "utimes": 235,
             "utimensat": 280, "futimesat": 261, "setxattr": 188,
             "lsetxattr": 189, "mount": 165, "umount2": 166, "sethostname": 170,
             "getdents": 78, "getdents64": 217,
@@ -248,7 +259,7 @@ ARCHITECTURES = {
             "read": 63, "readv": 65, "recvfrom": 207, "recvmsg": 212, "listen": 201,
             "newfstatat": 79, "statx": 291, "faccessat": 48, "faccessat2": 439, "readlinkat": 78,
             "chdir": 49, "execve": 221, "execveat": 281, "fchmodat2": 452,
-            "fchownat": 54, "utimensat": 88, "setxattr": 5, "lsetxattr": 6,
+            "fchown": 55, "fchownat": 54, "utimensat": 88, "setxattr": 5, "lsetxattr": 6,
             "mount": 40, "umount2": 39, "sethostname": 161, "getdents64": 61,
             "mknodat": 33, "fchmodat": 53, "shmget": 194, "semget": 190, "msgget": 186,
             "mq_open": 180, "flock": 32,
