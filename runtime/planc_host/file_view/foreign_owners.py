@@ -57,8 +57,8 @@ def is_own(path: str) -> bool:
     return owner == (os.geteuid(), os.getegid()) and UNMAPPED not in owner
 
 
-def take_over(path: str, layout: Layout, store: int) -> bool:
-    """Let overlayfs change an existing path. Return False if it is in use, and so stays foreign.
+def take_over(path: str, layout: Layout, store: int) -> None:
+    """Let overlayfs change an existing path. Raises OSError, as for one that is in use.
 
     Call it inside the view, where the descriptor `store` is the only way to the layers.
     """
@@ -67,15 +67,14 @@ def take_over(path: str, layout: Layout, store: int) -> bool:
         each for each in (*map(str, reversed(Path(path).parents)), path) if len(each) > len(point)
     ]
     if layout.has_all_owners or point not in layout.layers or all(map(is_own, way)):
-        return True
+        return
     for each in way:
         if not _copies_up(each):
             _copy(each, f"/proc/self/fd/{store}/{layout.copy_of(each)}")
             # The overlay looks into its layer again only after it has forgotten the name.
             namespaces.forget_unused_names(point)
             if not _copies_up(each):
-                return False
-    return True
+                raise OSError(errno.EBUSY, "it is in use")
 
 
 def _copies_up(path: str) -> bool:

@@ -122,10 +122,11 @@ class Repairs:
             return
         if if_writable and not os.access(if_writable, os.W_OK):
             return
-        if not foreign_owners.take_over(path, self.layout, self.store):
-            self.report(
-                of_view(f"refused to change {path}, which is in use and has another user or group")
-            )
+        try:
+            foreign_owners.take_over(path, self.layout, self.store)
+        except OSError as error:
+            deed = f"refused to change {path}, which has another user or group ({error.strerror})"
+            self.report(of_view(deed))
 
     def _is_fixed_folder(self, path: str) -> bool:
         """In a user namespace, overlayfs renames no folder that also exists on the host."""

@@ -77,7 +77,7 @@ DIFFERENCES = {
     (data / "linked").write_text("X")
     return (FILES / "file").read_text() == "X"
 """,
-    "in use and has another user or group": """
+    "which has another user or group": """
     with open(SHARED / "file") as reader:
         with open(SHARED / "file", "a") as writer:
             writer.write("X")

@@ -184,7 +184,7 @@ class NetnsServer:
         self, store: str, real: str, project: str, foreign: Sequence[str] = ()
     ) -> WithDescriptors:
         view = self.view = builder.create(store, real, project, foreign=foreign)
-        return WithDescriptors(view.layers, [view.root, view.store])
+        return WithDescriptors(view.layers, [view.root, os.dup(view.store)])
 
     def _do_create_sandbox(self, real: str, project: str, withheld: str | None) -> object:
         from planc_runtime.optional.linux.netns import sandbox_holder

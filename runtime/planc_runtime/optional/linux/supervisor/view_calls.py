@@ -32,7 +32,7 @@ _REOPENED_WITH = os.O_ACCMODE | os.O_APPEND | os.O_SYNC | os.O_NONBLOCK
 def rules_for(layout: Layout) -> tuple[SyscallRule, ...]:
     if layout.has_all_owners:
         return syscall_sets.NEW_NAMES
-    return syscall_sets.NEW_NAMES + syscall_sets.CHANGES
+    return syscall_sets.NEW_NAMES + syscall_sets.FIRST_CHANGES
 
 
 class ViewCalls:

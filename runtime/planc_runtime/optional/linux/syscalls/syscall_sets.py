@@ -150,7 +150,7 @@ SHARING = (
 """Calls by which a program can reach something that a neighbour sees, and `SIGNALS`."""
 NEW_NAMES = tuple(map(SyscallRule, ("rename", "renameat", "renameat2", "link", "linkat")))
 """Calls that fail between two mounts."""
-CHANGES = (
+FIRST_CHANGES = (
     SyscallRule("open", ((1, _CHANGES),)),
     SyscallRule("openat", ((2, _CHANGES),)),
     *(each for each in NAMES if not each.when and each not in NEW_NAMES),
@@ -232,7 +232,7 @@ ARCHITECTURES = {
             "stat": 4, "lstat": 6, "newfstatat": 262, "statx": 332, "access": 21,
             "faccessat": 269, "faccessat2": 439, "readlink": 89, "readlinkat": 267, "chdir": 80,
             "execve": 59, "execveat": 322, "fchmodat2": 452,
-            "chown": 92, "fchown": 93, "lchown": 94, "fchownat": 260, "utime": 132, "utimes": 235,
+            "chown": 92, "lchown": 94, "fchownat": 260, "utime": 132, "utimes": 235,
             "utimensat": 280, "futimesat": 261, "setxattr": 188,
             "lsetxattr": 189, "mount": 165, "umount2": 166, "sethostname": 170,
             "getdents": 78, "getdents64": 217,
@@ -259,7 +259,7 @@ ARCHITECTURES = {
             "read": 63, "readv": 65, "recvfrom": 207, "recvmsg": 212, "listen": 201,
             "newfstatat": 79, "statx": 291, "faccessat": 48, "faccessat2": 439, "readlinkat": 78,
             "chdir": 49, "execve": 221, "execveat": 281, "fchmodat2": 452,
-            "fchown": 55, "fchownat": 54, "utimensat": 88, "setxattr": 5, "lsetxattr": 6,
+            "fchownat": 54, "utimensat": 88, "setxattr": 5, "lsetxattr": 6,
             "mount": 40, "umount2": 39, "sethostname": 161, "getdents64": 61,
             "mknodat": 33, "fchmodat": 53, "shmget": 194, "semget": 190, "msgget": 186,
             "mq_open": 180, "flock": 32,
