@@ -76,14 +76,14 @@ def create(
     the view gets a new user namespace, which a process must join before it can enter the view.
     `foreign` has folders of other owners that must be writable from the start.
     """
-    named = (project, os.path.expanduser("~"), os.environ.get("TMPDIR", "/tmp"))
-    needed = [os.path.realpath(each) for each in named if os.access(each, os.R_OK | os.X_OK)]
+    build = partial(
+        create_here, store, real, project, redirects=redirects, as_user=as_user, foreign=foreign
+    )
     receiver, sender = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     with receiver:
         with sender:
             if not (child := fork_quietly()):
-                builder = partial(_Builder, store, real, needed, foreign, redirects)
-                _build_and_send(lambda: _build(store, builder), as_user, sender)
+                _build_and_send(build, sender)
         reply, descriptors, _, _ = socket.recv_fds(receiver, _MAX_REPLY, 5)
     os.waitpid(child, 0)
     if not descriptors:
@@ -94,12 +94,27 @@ def create(
     return FileView(namespace, root, kept, ipc, user, Layout(*json.loads(reply)))
 
 
-def _build_and_send(build: Callable[[], FileView], as_user: bool, to: socket.socket) -> NoReturn:
+def create_here(
+    store: str,
+    real: str,
+    project: str,
+    *,
+    redirects: bool = True,
+    as_user: bool = False,
+    foreign: Sequence[str] = (),
+) -> FileView:
+    """Like `create`, but without a fork. This process must enter the view, or else end."""
+    named = (project, os.path.expanduser("~"), os.environ.get("TMPDIR", "/tmp"))
+    needed = [os.path.realpath(each) for each in named if os.access(each, os.R_OK | os.X_OK)]
+    if as_user:
+        namespaces.enter_user_namespace()
+    namespaces.private_mounts()
+    namespaces.unshare(os.CLONE_NEWIPC)
+    return _build(store, partial(_Builder, store, real, needed, foreign, redirects))
+
+
+def _build_and_send(build: Callable[[], FileView], to: socket.socket) -> NoReturn:
     try:
-        if as_user:
-            namespaces.enter_user_namespace()
-        namespaces.private_mounts()
-        namespaces.unshare(os.CLONE_NEWIPC)
         view = build()
         socket.send_fds(to, [json.dumps(view.layout).encode()], view.descriptors)
     except OSError as error:
@@ -194,14 +209,17 @@ class _Builder:
 
     def _show_folder(self, path: str) -> None:
         below = self._mounts.below(path)
+        # A user namespace may not uncover what mounts hide, so it gets no overlay above one.
+        if below and not self._copies_any_owner:
+            self._assemble(path, _names_in(path))
+            return
         layer = self._new_layer(path)
         try:
             overlay.mount(path, f"{self._store}/{layer}", self._root + path, self._options)
         except OSError:
             if not below:
                 raise
-            # A user namespace may not uncover what mounts hide, so it gets no overlay above one.
-            self._assemble(path, os.listdir(path) if os.access(path, os.R_OK) else [])
+            self._assemble(path, _names_in(path))
             return
         self._layers[path] = f"{layer}/{overlay.CHANGES}"
         for each in below:
@@ -237,7 +255,9 @@ class _Builder:
             os.mkdir(self._root + path)
         is_autofs = self._mounts.kinds.get(path) == "autofs"
         ways = list(self._ways_to_users_files(path)) if is_overlay else []
-        stays_empty = is_autofs or not (ways or _is_writable(path))
+        # The subfolders of an assembled folder have layers of their own.
+        may_grow = _is_writable(path) if is_overlay else not is_autofs and os.access(path, os.W_OK)
+        stays_empty = not (ways or may_grow)
         layer = self._layer_store.new_layer(stays_empty=stays_empty)
         changes = f"{self._store}/{layer}/{overlay.CHANGES}"
         if not is_autofs:
@@ -255,6 +275,10 @@ class _Builder:
                 way = list(accumulate(names, os.path.join, initial=path))[1:]
                 if not any(each in self._mounts.kinds for each in way):
                     yield way
+
+
+def _names_in(folder: str) -> list[str]:
+    return os.listdir(folder) if os.access(folder, os.R_OK) else []
 
 
 def _is_writable(folder: str) -> bool:

@@ -5,6 +5,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from planc_host.file_view import hindrances
+lazy from planc_host.file_view import package_bytecode
 lazy from planc_host.file_view.layout import Layout
 lazy from planc_host.file_view.repairs import Repairs
 lazy from planc_host.file_view.stale_views import stale_readers
@@ -14,16 +15,21 @@ lazy from planc_host.forked_call import in_parent
 class EnteredView(NamedTuple):
     layout: Layout
     store: int
-    """The parent of this process has it under the same number."""
     groups: list[int]
 
     def repairs(self) -> Repairs:
         return Repairs(self.layout, self.store, self.groups, lambda: [os.getpid()], hindrances.note)
 
     def stale_readers(self) -> list[str]:
-        layers = self.layout.layers.items()
-        folders = {point: Path(f"/proc/self/fd/{self.store}", each) for point, each in layers}
-        return in_parent(stale_readers, folders, [os.getpid()])
+        return in_parent(stale_readers, self._layer_folders(), [os.getpid()])
+
+    def keep_bytecode(self) -> None:
+        in_parent(package_bytecode.keep, self._layer_folders())
+
+    def _layer_folders(self) -> dict[str, Path]:
+        """Return them as the parent finds them, which also sees the real files."""
+        store = Path(f"/proc/{os.getpid()}/fd/{self.store}")
+        return {point: store / each for point, each in self.layout.layers.items()}
 
 
 class Entered:

@@ -13,6 +13,7 @@ from functools import partial
 from typing import NamedTuple
 
 from planc_host import OWN_PACKAGES
+from planc_host.file_view.entered_view import Entered
 from planc_host.forked_call import ForkDied, call_in_fork, in_parent
 from planc_runtime.engine.isolation.outer_coverage import reporting_to_session
 from planc_runtime.engine.isolation.private_files import (
@@ -98,6 +99,8 @@ def _run(
     finally:
         modules = [name for name in list(sys.modules) if name not in loaded and _is_common(name)]
         in_parent(learn, _Learned(SECRETS, cut.whole, modules, config.fallback))
+        if Entered.view is not None:
+            Entered.view.keep_bytecode()
 
 
 def _learn(config: ScenarioConfig, learned: _Learned) -> None:

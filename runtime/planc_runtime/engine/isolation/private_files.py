@@ -17,10 +17,13 @@ from planc_host.file_view.entered_view import Entered, EnteredView
 from planc_host.network_mode_variable import LOOPBACK, REDIRECT, USERNS, VARIABLE
 from planc_host.output_folders import SANDBOX_STORE
 from planc_runtime.interfaces.backend import Settings
-lazy from planc_host.file_view import builder, package_bytecode
+lazy from planc_host.file_view import builder
 lazy from planc_host.file_view.foreign_owners import foreign_folders
 lazy from planc_host.system_calls import namespaces
 lazy from planc_runtime.engine.isolation.project_in_copy import ProjectInCopy
+
+_shown: set[tuple[str, bool]] = set()
+"""The projects that have got a view, and whether that had a user namespace."""
 
 
 class PrivateFiles(Protocol):
@@ -52,29 +55,37 @@ def _view(settings: Settings, project: Path, store: Path) -> PrivateFiles | None
 
 
 class _View:
+    """The first view of a project shows that it can have one. Any later one is built by the
+    simulation's own process, which saves a fork.
+    """
+
     def __init__(self, settings: Settings, project: Path, store: Path, as_user: bool) -> None:
         self._settings, self._as_user = settings, as_user
-        real, root = str(store.parent), os.path.realpath(project)
-        foreign = foreign_folders(root) if as_user else ()
-        self._view = builder.create(str(store), real, root, as_user=as_user, foreign=foreign)
+        root = os.path.realpath(project)
+        self._paths = str(store), str(store.parent), root
+        self._foreign = foreign_folders(root) if as_user else ()
+        self._view: builder.FileView | None = None
+        if (root, as_user) not in _shown:
+            self._view = builder.create(*self._paths, as_user=as_user, foreign=self._foreign)
+            _shown.add((root, as_user))
 
     def enter(self) -> Settings:
-        folder = os.getcwd()
-        Entered.view = EnteredView(self._view.layout, self._view.store, os.getgroups())
-        if self._as_user:
-            namespaces.enter(self._view.user, os.CLONE_NEWUSER)
-        self._view.enter()
+        folder, groups = os.getcwd(), os.getgroups()
+        if (view := self._view) is None:
+            view = builder.create_here(*self._paths, as_user=self._as_user, foreign=self._foreign)
+        elif self._as_user:
+            namespaces.enter(view.user, os.CLONE_NEWUSER)
+        view.enter()
         os.chdir(folder)
         if os.geteuid():
             namespaces.use_capabilities(False)
-        for each in set(self._view.descriptors) - {self._view.store}:
+        for each in set(view.descriptors) - {view.store}:
             os.close(each)
+        Entered.view = EnteredView(view.layout, view.store, groups)
         return self._settings
 
     def close(self) -> None:
-        store = Path(f"/proc/self/fd/{self._view.store}")
-        package_bytecode.keep({point: store / each for point, each in self._view.layers.items()})
-        for each in self._view.descriptors:
+        for each in self._view.descriptors if self._view else ():
             os.close(each)
 
 

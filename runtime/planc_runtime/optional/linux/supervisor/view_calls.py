@@ -30,9 +30,7 @@ _REOPENED_WITH = os.O_ACCMODE | os.O_APPEND | os.O_SYNC | os.O_NONBLOCK
 
 
 def rules_for(layout: Layout) -> tuple[SyscallRule, ...]:
-    if layout.has_all_owners:
-        return syscall_sets.NEW_NAMES
-    return syscall_sets.NEW_NAMES + syscall_sets.FIRST_CHANGES
+    return syscall_sets.NEW_NAMES if layout.has_all_owners else syscall_sets.CHANGES
 
 
 class ViewCalls:
@@ -79,6 +77,8 @@ class ViewCalls:
                 repairs.allow_change(each.name)
         elif name in _OWNER_ARGUMENT:
             return self._change_owner(name, arguments, caller)
+        elif name not in PATH_CALLS:
+            repairs.allow_attributes(caller.target(arguments[0]))
         elif PATH_CALLS[name][0][2] is PathUse.WRITE:
             repairs.allow_attributes(os.path.realpath(*_paths(name, arguments, caller)))
         else:
@@ -153,7 +153,10 @@ class ViewCalls:
             self._synced[status.st_dev, status.st_ino] = status.st_mtime_ns
 
     def _note_arrival(self, old: str, new: str) -> None:
-        status = os.stat(old, follow_symlinks=old.startswith("/proc/"))
+        try:
+            status = os.stat(old, follow_symlinks=old.startswith("/proc/"))
+        except OSError:
+            return  # The repair raises it for the caller.
         if self._synced.pop((status.st_dev, status.st_ino), None) != status.st_mtime_ns:
             self._on_unsynced(new)
 

@@ -150,15 +150,6 @@ SHARING = (
 """Calls by which a program can reach something that a neighbour sees, and `SIGNALS`."""
 NEW_NAMES = tuple(map(SyscallRule, ("rename", "renameat", "renameat2", "link", "linkat")))
 """Calls that fail between two mounts."""
-FIRST_CHANGES = (
-    SyscallRule("open", ((1, _CHANGES),)),
-    SyscallRule("openat", ((2, _CHANGES),)),
-    *(each for each in NAMES if not each.when and each not in NEW_NAMES),
-    *map(SyscallRule, ("truncate", "mknod", "mknodat", "chmod", "fchmodat", "fchmodat2", "bind")),
-    *map(SyscallRule, ("chown", "lchown", "fchown", "fchownat", "setxattr")),
-    *map(SyscallRule, ("utime", "utimes", "utimensat")),
-)
-"""The other calls that make overlayfs copy a file or a folder."""
 _INTERNET = 2
 """A bit that is set in AF_INET and AF_INET6, and in few other families."""
 SOCKETS = (SyscallRule("socket", ((0, _INTERNET),)),)
