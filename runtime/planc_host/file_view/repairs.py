@@ -189,4 +189,5 @@ def _copy(source: str, target: str, *, follows: bool = False) -> None:
         os.mknod(target, status.st_mode, status.st_rdev)
     if os.geteuid() == 0 and foreign_owners.UNMAPPED not in (status.st_uid, status.st_gid):
         os.lchown(target, status.st_uid, status.st_gid)
-    shutil.copystat(source, target, follow_symlinks=follows)
+    if not stat.S_ISLNK(status.st_mode):
+        shutil.copystat(source, target)
