@@ -18,18 +18,18 @@ def fail_with(error):
 
 
 def test_only_the_result_and_the_calls_of_the_parent_come_back(tmp_path):
-    seen, told = [], []
+    seen, reported = [], []
 
     def work():
         seen.append("in the fork")
         atexit.register((tmp_path / "at exit").touch)
-        in_parent(told.append, "x" * 1_000_000)
+        in_parent(reported.append, "x" * 1_000_000)
         return in_parent(os.getpid), os.getpid()
 
-    parent, fork = call_in_fork(work, callbacks=[told.append])
+    parent, fork = call_in_fork(work, callbacks=[reported.append])
 
     assert parent == os.getpid() != fork
-    assert (seen, told, list(tmp_path.iterdir())) == ([], ["x" * 1_000_000], [])
+    assert (seen, reported, list(tmp_path.iterdir())) == ([], ["x" * 1_000_000], [])
 
 
 @pytest.mark.parametrize(
