@@ -80,7 +80,7 @@ def count(event, _):
 
 def armed(function, name):
     def call(*arguments):
-        if name == {step!r} and not os.path.exists({mark!r}):
+        if name == {step!r} and os.path.exists({mark!r}):
             left[:] = [{events}]
         return function(*arguments)
     return call
@@ -88,6 +88,7 @@ def armed(function, name):
 sys.addaudithook(count)
 single_run.write_run = armed(write_run, "write")
 single_run.WorkFolder.publish = armed(publish, "publish")
+single_run.copy_plan = armed(single_run.copy_plan, "next run")
 """
 
 
@@ -103,8 +104,8 @@ def write(body: str, depth: int = 0) -> None:
 
 
 def signal_at(step: str, events: int, number: int) -> None:
-    """Signal the session's group after so many file operations of a step that stores a run."""
-    mark = str(Path("spared").absolute())
+    """Signal the session's group after so many file operations of one step of a run."""
+    mark = str((FOLDER / "stress" if step == "next run" else FOLDER).absolute())
     text = SIGNALLER.format(step=step, events=events, number=int(number), mark=mark)
     Path("conftest.py").write_text(text)
 
@@ -125,6 +126,7 @@ def require_whole_failure() -> None:
         ("planc run", "write", signal.SIGINT, TWO_RUNS),
         ("pytest plans", "write", signal.SIGTERM, ONE_RUN),
         ("pytest plans", "publish", signal.SIGINT, TWO_RUNS),
+        ("pytest plans", "next run", signal.SIGINT, TWO_RUNS),
         pytest.param(
             "pytest plans -n 2", "write", signal.SIGTERM, ONE_RUN, marks=pytest.mark.nightly
         ),
@@ -132,7 +134,7 @@ def require_whole_failure() -> None:
             "planc run --on local", "write", signal.SIGTERM, TWO_RUNS, marks=pytest.mark.realtime
         ),
     ],
-    ids=["planc", "pytest", "two runs", "xdist", "local"],
+    ids=["planc", "pytest", "two runs", "next run", "xdist", "local"],
 )
 def test_a_first_signal_waits_until_a_failure_is_stored(project, command, step, number, body):
     write(body)
