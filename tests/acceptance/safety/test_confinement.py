@@ -271,8 +271,8 @@ def test_only_the_plans_own_executions_of_a_suite_change_files(root, mode, optio
     assert outcomes_in(logs_of(root))["project"]["overwrite"] == ["new", ["empty", "file"]], output
     assert [each.read_text() for each in root.glob("results.txt")] == results
     if not options:
-        assert "1 passed" in output, output
-        assert ("cannot tell whether tests" in output) == (mode == "redirect")
+        # In a copy, the suite's refused writes may be what has failed it against the stub.
+        assert ("1 inconclusive" if mode == "redirect" else "1 passed") in output, output
 
 
 def test_a_private_command_of_the_docker_backend_is_confined(root, monkeypatch):

@@ -17,7 +17,7 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import IsolatesFiles
 from planc_runtime.optional.suites.command import SuiteCommand
 from planc_runtime.optional.suites.execution import Execution
-from planc_runtime.optional.suites.stub import Breakage, CannotStub, Stub
+from planc_runtime.optional.suites.stub import Breakage, Stub
 
 _FACTOR, _MARGIN = 1.5, 3.0
 """A command that takes this much longer than before is retrying, so it has noticed the errors."""
@@ -27,10 +27,12 @@ _PROVOKED = 2
 
 @dataclass(frozen=True, slots=True)
 class BlindPass:
-    """An execution that passed although its cluster did not work."""
+    """An execution that passed although its cluster did not work, or that may have done so."""
 
     execution: Execution
     circumstance: str
+    obstacle: str = ""
+    """What has failed the execution instead of the cluster, so that it proves nothing."""
 
 
 @dataclass(slots=True)
@@ -47,7 +49,7 @@ class BlindPassCheck:
     _proof: BlindPass | None = None
 
     async def blind_pass(self) -> BlindPass | None:
-        """Return the proof that the command cannot fail, if there is one. Raises CannotStub."""
+        """Return why the passes of the command prove nothing, if so. Raises CannotStub."""
         self._proof = self._proof or self._observed() or await self._provoked()
         return self._proof
 
@@ -59,9 +61,10 @@ class BlindPassCheck:
             if self.passes(execution):
                 return BlindPass(execution, f"against {stub}")
             if hindrances := self._hindrances() - earlier:
-                raise CannotStub(min(hindrances))
+                return BlindPass(execution, f"against {stub}", min(hindrances))
             if execution.status is not None and not (stub.was_reached or stub.has_broken):
-                raise CannotStub("on private files, the command failed before it connected")
+                obstacle = "on private files, it failed before it connected"
+                return BlindPass(execution, f"against {stub}", obstacle)
             if execution.status is None:
                 self.recorder.remark(
                     f"{self.command.suite.name} was still running after "

@@ -44,20 +44,28 @@ async def verify_passes(
     optional = [each for each in blind if has_clients or not each.judges_each_test]
     loads = [each for each in optional if _is_only_load(each, withdrawn[each])]
     for runner, found in blind.items():
-        reason = f"it also passed {found.circumstance}"
         if runner in loads:
-            remark = (
-                f"{runner.name} cannot fail, so it counts only as load for the other checks, and "
-                f"its recovery was not checked: {reason}"
-            )
-            recorder.remark(remark)
+            recorder.remark(_remark_on_load(runner.name, found))
             continue
-        measured = f"the command cannot fail: {reason}; {_ADVICE}"
+        measured = f"the command cannot fail: it also passed {found.circumstance}; {_ADVICE}"
+        if found.obstacle:
+            measured = _doubt_about("the command", found)
         verdict = found.execution.verdict(Result.INCONCLUSIVE, measured)
         if runner.judges_each_test:
             verdict = replace(verdict, kind=ResultKind.SUITE_UNUSABLE)
         for site in withdrawn[runner]:
             runner.record(verdict, site)
+
+
+def _remark_on_load(name: str, found: BlindPass) -> str:
+    consequence = "counts only as load for the other checks, and its recovery was not checked"
+    if found.obstacle:
+        return f"{name} {consequence}: {_doubt_about('it', found)}"
+    return f"{name} cannot fail, so it {consequence}: it also passed {found.circumstance}"
+
+
+def _doubt_about(command: str, found: BlindPass) -> str:
+    return f"planc cannot tell whether {command} fails {found.circumstance}: {found.obstacle}"
 
 
 def _is_only_load(runner: SuiteRunner, sites: Collection[Site]) -> bool:
