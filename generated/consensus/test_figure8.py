@@ -41,7 +41,7 @@ store = planc.cluster(
     catches=["commit_old_term"],
     timeout=300.0,
     seed=1,
-    simulator=13,
+    simulator=14,
     idle_faults=True,
 )
 async def test_an_old_entry_on_a_majority_may_still_be_replaced(

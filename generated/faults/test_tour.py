@@ -17,7 +17,7 @@ PLAN = planc.plan(
     severity="low",
     about="A tour of the faults that the simulator can inject, on a store that tolerates them.",
     seed=11,
-    simulator=13,
+    simulator=14,
     version=7,
 )
 

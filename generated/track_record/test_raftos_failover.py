@@ -44,7 +44,7 @@ traffic = planc.workload(
     "a new leader serves a stale value",
     clusters=[store],
     seed=2,
-    simulator=13,
+    simulator=14,
     only_on=["sim"],
 )
 async def test_a_new_leader_serves_a_stale_value(s: planc.Scenario) -> None:

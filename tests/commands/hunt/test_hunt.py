@@ -81,7 +81,7 @@ def test_a_generated_crash_is_found_and_saved_as_a_plan(
         assert re.search(r"request: .*response: .*fault: +restart n1", output, re.S), output
     assert f"  replay: planc run plans/found/{found.name} --plant memory_only\n" in done.out
     assert "--plant memory_only --runs 2 --seed 3" in text
-    assert "\n  simulator 13\n" in text
+    assert "\n  simulator 14\n" in text
     assert text.split("\nscenario ")[1].count("\n    at ") == 1
     assert (starter / "reports/hunted" / found.stem / "index.html").is_file()
     assert "| crash |" in (starter / "reports/hunt.md").read_text()

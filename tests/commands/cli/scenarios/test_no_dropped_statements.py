@@ -255,6 +255,6 @@ def test_several_planted_bugs_are_all_on(project: Path) -> None:
     plant = run_parser().read(["--plant", "a", "--plant", "b"]).plant
     [both] = ran(project, text, plant=plant)
     assert both.verdict.value == "passed", both.because
-    assert both.replay.endswith("--plant a --plant b --simulator 13")
+    assert both.replay.endswith("--plant a --plant b --simulator 14")
     [clash] = ran(project, text, plant="a,c")
     assert "set `env A` differently" in clash.because
