@@ -31,7 +31,6 @@ from planc_runtime.results import manifest, progress_messages
 from planc_runtime.session_request import SessionRequest
 
 _LOCAL_FIELDS = ("reports", "progress", "watchdog_fd", "lock_fd", "render_reports", "direct")
-_HOLD_FIELDS = ("hold_fd", "stays_up", "prepared_faults")
 _FILES_WITH_PATHS = ("summary.json", "events.jsonl", "pytest.log", "lines.json", "journal.json")
 _NUMBERS = itertools.count(1)
 
@@ -89,9 +88,6 @@ class RemoteSession:
         request = self.request
         request_file = protocol.WORK / f"request-{self.number}.json"
         names = (each.name for each in fields(SessionRequest) if each.name not in _LOCAL_FIELDS)
-        if request.hold_fd is None:
-            # The image of a runner pod may be from a release that does not know them.
-            names = (each for each in names if each not in _HOLD_FIELDS)
         changed = {
             "render_reports": False,
             "points": request.points and self._remote(Path(request.points)),
