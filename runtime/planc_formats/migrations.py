@@ -5,7 +5,7 @@ Each function is named after a format and a version. Releases have added fields 
 version, so the function of the current version adds those fields where they are missing.
 
 The texts here are those of the old files, and must not follow changes to today's messages.
-Histories and baselines need no conversion: every field that they have gained is optional.
+Baselines need no conversion: every field that they have gained is optional.
 """
 
 from __future__ import annotations
@@ -57,6 +57,8 @@ def _summary_2(summary: Document) -> None:
             fault["applied"] = _with_targets(fault["name"], fault.get("targets", []))
     results = summary.get("expectations", [])
     for result in results:
+        if result.get("story"):
+            result["story"] = _reworded(result["story"])
         if result.get("kind") == "race":
             result["data"].setdefault("telling", result["data"].get("side_by_side"))
     # Without its time, an exit cannot be put among the other failures. It explains them best.
@@ -98,6 +100,86 @@ def _first_word(statement: str) -> str:
 
 
 SUMMARIES: Migrations = {1: _summary_1, 2: _summary_2}
+
+
+# --- history.jsonl ---
+
+_DECLARED_FAILURE = "a response that reports a failure"
+_OLD_WORDING = {
+    "the plan calls it unknown": "a response that does not confirm success",
+    "the plan calls it failed": _DECLARED_FAILURE,
+}
+"""The errors of `unknown when` and `fails when` up to release 0.12, and their replacements."""
+_CLASS_BY_WORD = {
+    "timeout": "timeout",
+    "connection lost": "connection_lost",
+    "connection refused": "connection_refused",
+    "no connection": "unreachable",
+    "no token": "login_failed",
+    "expectation failed": "violated",
+    **dict.fromkeys(("never sent", "cannot be sent", "no client"), "not_sent"),
+}
+_CLASS_OF_UNKNOWN = {
+    "202": "accepted",
+    "304": "not_modified",
+    **dict.fromkeys(("300", "301", "302", "303"), "redirected"),
+}
+_CLASS_OF_FAILURE = {
+    **dict.fromkeys((_DECLARED_FAILURE, "409", "412"), "rejected"),
+    "absent": "absent",
+    **dict.fromkeys(("404", "410"), "not_found"),
+    f"429, {_DECLARED_FAILURE}": "shed",
+    f"503, {_DECLARED_FAILURE}": "shed",
+    "never sent: no client was free": "dropped",
+    "the store keeps only the keys that it was set up with": "void",
+}
+
+
+def upgrade_error(
+    outcome: str, error: str | None, error_class: str | None
+) -> tuple[str | None, str | None]:
+    """Return the `error` and the `error_class` of an operation in a history file."""
+    if error is None or outcome == "ok":
+        return error, error_class
+    text: str = _reworded(error)
+    return text, error_class or _class_of_error(text, has_failed=outcome == "fail")
+
+
+def _class_of_error(error: str, *, has_failed: bool) -> str:
+    """Derive the class that releases up to 0.5 did not store, and that other tools do not know.
+
+    Any text that 0.5 did not write counts as not served.
+    """
+    if exact := (_CLASS_OF_FAILURE if has_failed else _CLASS_OF_UNKNOWN).get(error):
+        return exact
+    word = error.partition(":")[0]
+    if word in _CLASS_BY_WORD:
+        return _CLASS_BY_WORD[word]
+    if "the query has no column" in error:
+        return "missing_column"
+    if not has_failed:
+        is_damaged = "the body cannot be decoded" in error and "close_notify" not in error
+        return "undecodable" if is_damaged else "error"
+    if word in ("ALREADY_EXISTS", "FAILED_PRECONDITION"):
+        return "rejected"
+    if error.startswith(("40001 ", "40P01 ", "1213 ")):
+        return "aborted"
+    status = word.partition(",")[0]
+    is_error = status in ("401", "408", "421", "429") or (len(status) == 3 and status[0] == "5")
+    return "error" if is_error or error.startswith("no ") else "denied"
+
+
+def _reworded(value: Any) -> Any:
+    """Replace the old wording in a text, or in all the texts of a document."""
+    match value:
+        case str():
+            for old, new in _OLD_WORDING.items():
+                value = value.replace(old, new)
+        case list():
+            return [_reworded(each) for each in value]
+        case dict():
+            return {name: _reworded(each) for name, each in value.items()}
+    return value
 
 
 # --- events.jsonl ---

@@ -12,10 +12,18 @@ from dataclasses import dataclass, replace
 from itertools import permutations
 from typing import Any
 
+from planc_formats.migrations import upgrade_error
 from planc_runtime.checkers.linearizable import ILLEGAL, Model
 from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.realtime_order import precedes
 from planc_runtime.history import History, Operation, Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
+
+
+def class_of_error(outcome: Outcome, error: str | None) -> ReplyClass | None:
+    """Return the class that an error such as "503" implies in a history file."""
+    _, name = upgrade_error(outcome, error, None)
+    return None if name is None else ReplyClass(name)
 
 
 def op(
@@ -30,6 +38,7 @@ def op(
     """Make an operation; `at` is (invoked, completed)."""
     invoked, completed = at
     given: dict[str, Any] = {"index": -1, "intended": invoked, "workload": "load", **fields}
+    given.setdefault("error_class", class_of_error(outcome, given.get("error")))
     return Operation(
         process=process,
         f=f,

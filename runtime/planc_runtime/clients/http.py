@@ -29,7 +29,6 @@ from planc_runtime.clients.http_request import HttpRequest
 from planc_runtime.clients.http_urls import is_url, split_url
 from planc_runtime.clients.outcome import (
     ACCEPTED,
-    CALLED_FAILED,
     DeclaredReply,
     build_reply,
     is_declared,
@@ -50,7 +49,7 @@ from planc_runtime.clients.tcp_connection import ConnectionPool, TcpConnection, 
 from planc_runtime.history.http_not_found import READING_VERBS, can_be_absent
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.interfaces.reply_class import DECLARED_FAILURE, ReplyClass
 from planc_runtime.plan.evaluation_errors import Missing
 from planc_runtime.plan.scope import COOKIE_JAR
 from planc_vocabulary.additions import Added
@@ -320,11 +319,11 @@ class HttpTransport:
         method = None if operation.verb in VERBS else self._method(operation, scope)
         is_write = not can_be_absent(operation.verb, method)
         if isinstance(reply, DeclaredReply):
-            return f"{status}, {CALLED_FAILED}" if is_write else None
+            return f"{status}, {DECLARED_FAILURE}" if is_write else None
         if reply.reply_class is not ReplyClass.NOT_FOUND:
             return None
         if str(status) in self._spec.fail_on:
-            return f"{status}, {CALLED_FAILED}"
+            return f"{status}, {DECLARED_FAILURE}"
         if operation.absent_when is not None:
             return f"{status}, which the client does not call absent"
         return f"{status} to {method}" if is_write and method else None

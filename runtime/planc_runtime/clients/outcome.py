@@ -15,12 +15,11 @@ from planc_runtime.clients.status_classes import class_of_declared_failure
 from planc_runtime.history.http_not_found import READING_VERBS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.interfaces.reply_class import DECLARED_FAILURE, DECLARED_UNKNOWN, ReplyClass
 from planc_runtime.plan.evaluation_errors import NoColumn
 from planc_runtime.plan.scope import BodyCut, BodyTruncated, BodyUndecodable
 from planc_vocabulary.operation_verbs import VERBS
 
-CALLED_UNKNOWN, CALLED_FAILED = "the plan calls it unknown", "the plan calls it failed"
 ACCEPTED, NOT_MODIFIED = 202, 304
 REPEATS = frozenset({307, 308})
 """Statuses that ask for the same request at another location."""
@@ -132,7 +131,7 @@ def build_reply(
     try:
         if operation.unknown_when and operation.unknown_when(scope):
             return DeclaredReply(
-                Outcome.UNKNOWN, None, CALLED_UNKNOWN, None, fields, ReplyClass.ERROR
+                Outcome.UNKNOWN, None, DECLARED_UNKNOWN, None, fields, ReplyClass.ERROR
             )
         fails = operation.fails_when
         if (
@@ -172,7 +171,7 @@ def absent_reply(operation: OperationSpec, fields: dict[str, Any]) -> Reply:
 def _declared_failure(fields: dict[str, Any]) -> Reply:
     status = fields.get("status", "")
     found = class_of_declared_failure(status)
-    error = CALLED_FAILED if found is ReplyClass.REJECTED else f"{status}, {CALLED_FAILED}"
+    error = DECLARED_FAILURE if found is ReplyClass.REJECTED else f"{status}, {DECLARED_FAILURE}"
     return DeclaredReply(Outcome.FAIL, None, error, None, fields, found)
 
 

@@ -30,7 +30,7 @@ from planc_runtime.clients.user_exception_formatting import describe_exception, 
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import ReplyClass, derive_class
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.text_conversion import without_text
 
 _CLOSE_TIMEOUT = 1.0
@@ -86,11 +86,8 @@ class PythonTransport:
         except ConnectionRefusedError as error:
             raise NotSent(str(error)) from error
         except Refused as refusal:
-            # The text of a plain refusal is the user's, and may name a status such as 404.
-            error_text = str(refusal) or "refused"
-            is_conflict = isinstance(refusal, Conflict)
-            found = ReplyClass.REJECTED if is_conflict else derive_class(Outcome.FAIL, error_text)
-            return Reply(Outcome.FAIL, error=error_text, error_class=found)
+            found = ReplyClass.REJECTED if isinstance(refusal, Conflict) else ReplyClass.DENIED
+            return Reply(Outcome.FAIL, error=str(refusal) or "refused", error_class=found)
         except TimeoutError:
             raise
         except Exception as error:

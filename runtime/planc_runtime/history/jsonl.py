@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from decimal import Decimal
 from typing import Any
 
+from planc_formats.migrations import upgrade_error
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.padding_compression import LARGE, restored, shortened
 from planc_runtime.history.spilled_values import SPILL_SIZE
@@ -49,8 +50,11 @@ def encode(operation: Operation) -> str:
     }
     if operation.displays_cluster:
         row["cluster"] = operation.cluster
-    if operation.error_class is not None and operation.outcome is not Outcome.OK:
-        row["error_class"] = operation.error_class.value
+    # A reader would otherwise derive the class from the error's text.
+    if operation.outcome is not Outcome.OK and (
+        operation.error_class or operation.error is not None
+    ):
+        row["error_class"] = operation.reply_class.value
     if operation.means is not None:
         row["means"] = str(operation.means)
     if operation.extra:
@@ -83,6 +87,7 @@ def of_row(row: Mapping[str, Any]) -> Operation:
     """Return the operation that a row describes."""
     if "padding" in row:
         row = restored(row)
+    error, error_class = upgrade_error(row["outcome"], row["error"], row.get("error_class"))
     return Operation(
         index=row["index"],
         process=row["process"],
@@ -93,21 +98,17 @@ def of_row(row: Mapping[str, Any]) -> Operation:
         completed=row["completed"],
         outcome=Outcome(row["outcome"]),
         value=row["value"],
-        error=row["error"],
+        error=error,
         workload=row["workload"],
         node=row["node"],
         extra=row.get("extra", {}),
         began=row.get("began", -1),
         ended=row.get("ended", -1),
         means=parse_meaning(row["means"]) if row.get("means") else None,
-        error_class=_error_class(row.get("error_class")),
+        error_class=None if error_class is None else ReplyClass(error_class),
         cluster=row.get("cluster"),
         displays_cluster=row.get("cluster") is not None,
     )
-
-
-def _error_class(name: Any) -> ReplyClass | None:
-    return None if name is None else ReplyClass(name)
 
 
 def plain_value(value: object) -> object:

@@ -8,7 +8,7 @@ from typing import Any
 
 from planc_runtime.history.spilled_values import Spilled, loaded, spilled
 from planc_runtime.interfaces.operation_outcome import Outcome as Outcome
-from planc_runtime.interfaces.reply_class import SERVED, SUCCEEDED, ReplyClass, derive_class
+from planc_runtime.interfaces.reply_class import SERVED, SUCCEEDED, ReplyClass, default_class
 from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.operation_semantics import Meaning
 
@@ -85,7 +85,7 @@ class Operation:
     def reply_class(self) -> ReplyClass:
         if self.outcome is Outcome.OK:
             return ReplyClass.OK
-        return self.error_class or derive_class(self.outcome, self.error)
+        return self.error_class or default_class(self.outcome, has_error=self.error is not None)
 
     @property
     def key(self) -> Any:

@@ -12,7 +12,7 @@ from planc_runtime.interfaces.reply_class import (
     BUSY_STATUSES,
     SUCCEEDED,
     ReplyClass,
-    derive_class,
+    default_class,
 )
 from planc_vocabulary.cluster_tag import NO_CLUSTER, ClusterTag
 
@@ -54,7 +54,7 @@ class Reply:
     def reply_class(self) -> ReplyClass:
         if self.outcome is Outcome.OK:
             return ReplyClass.OK
-        return self.error_class or derive_class(self.outcome, self.error)
+        return self.error_class or default_class(self.outcome, has_error=self.error is not None)
 
     @property
     def succeeded(self) -> bool:

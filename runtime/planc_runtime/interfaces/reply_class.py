@@ -1,13 +1,12 @@
 """Classes of replies, from which checkers and measures learn how an operation ended.
 
 The outcome says whether an operation took effect. The class says why, in terms that are the same
-for every protocol. The `error` of a reply is for people, and only `derive_class` reads it.
+for every protocol. The `error` of a reply is for people, and decides nothing.
 """
 
 from __future__ import annotations
 
 from enum import StrEnum
-from functools import lru_cache
 
 from planc_runtime.interfaces.operation_outcome import Outcome
 
@@ -88,68 +87,21 @@ THROTTLED_STATUSES = (429, "RESOURCE_EXHAUSTED")
 BUSY_STATUSES = (*THROTTLED_STATUSES, 503, "UNAVAILABLE")
 """The statuses of HTTP and gRPC by which a limiter or a full pool turns a request away."""
 
-_WORDS = {
-    "timeout": ReplyClass.TIMEOUT,
-    "connection lost": ReplyClass.CONNECTION_LOST,
-    "connection refused": ReplyClass.CONNECTION_REFUSED,
-    "no connection": ReplyClass.UNREACHABLE,
-    "no token": ReplyClass.LOGIN_FAILED,
-    "expectation failed": ReplyClass.VIOLATED,
-    **dict.fromkeys(("never sent", "cannot be sent", "no client"), ReplyClass.NOT_SENT),
-}
-_UNKNOWN = {
-    "202": ReplyClass.ACCEPTED,
-    "304": ReplyClass.NOT_MODIFIED,
-    **dict.fromkeys(("300", "301", "302", "303"), ReplyClass.REDIRECTED),
-}
-_FAILED: dict[str | None, ReplyClass] = {
-    **dict.fromkeys((None, "the plan calls it failed", "409", "412"), ReplyClass.REJECTED),
-    "absent": ReplyClass.ABSENT,
-    **dict.fromkeys(("404", "410"), ReplyClass.NOT_FOUND),
-    "429, the plan calls it failed": ReplyClass.SHED,
-    "503, the plan calls it failed": ReplyClass.SHED,
-    "never sent: no client was free": ReplyClass.DROPPED,
-    "the store keeps only the keys that it was set up with": ReplyClass.VOID,
-}
+DECLARED_UNKNOWN = "a response that does not confirm success"
+"""The error of a response that `unknown when` matches."""
+DECLARED_FAILURE = "a response that reports a failure"
+"""The error of a response that `fails when` matches. A status may precede it."""
 
 
-@lru_cache(maxsize=4096)
-def derive_class(outcome: Outcome, error: str | None) -> ReplyClass:
-    """Return the class of a reply that has none.
+def default_class(outcome: Outcome, *, has_error: bool) -> ReplyClass:
+    """Return the class of a reply that is not ok and names none, such as that of a plug-in.
 
-    Such replies come from histories of earlier releases and of other tools, from plug-ins, and from
-    the `Refused` of a Python client. The texts here are those that release 0.5 wrote. They must not
-    follow changes to today's messages. Any other text counts as not served.
+    A failure without any error is the answer no, as of a cas whose value differs. Any other reply
+    does not show that the service has examined the request.
     """
-    if outcome is Outcome.OK:
-        return ReplyClass.OK
-    failed = outcome is Outcome.FAIL
-    if exact := _FAILED.get(error) if failed else _UNKNOWN.get(error or ""):
-        return exact
-    text = error or ""
-    word = text.partition(":")[0]
-    if word in _WORDS:
-        return _WORDS[word]
-    if "the query has no column" in text:
-        return ReplyClass.MISSING_COLUMN
-    if not failed:
-        is_damaged = "the body cannot be decoded" in text and "close_notify" not in text
-        return ReplyClass.UNDECODABLE if is_damaged else ReplyClass.ERROR
-    if word in ("ALREADY_EXISTS", "FAILED_PRECONDITION"):
-        return ReplyClass.REJECTED
-    if text.startswith(("40001 ", "40P01 ", "1213 ")):
-        return ReplyClass.ABORTED
-    status = word.partition(",")[0]
-    is_error = status in ("401", "408", "421", "429") or (len(status) == 3 and status[0] == "5")
-    return ReplyClass.ERROR if is_error or text.startswith("no ") else ReplyClass.DENIED
+    return ReplyClass.REJECTED if outcome is Outcome.FAIL and not has_error else ReplyClass.ERROR
 
 
 def is_declared_failure(error: str) -> bool:
     """Return whether the plan has declared an error. Only advice may depend on this text."""
-    return error.endswith("the plan calls it failed")
-
-
-def in_plain_words(text: str) -> str:
-    """Reword the errors of `unknown when` and `fails when`, which stored histories must keep."""
-    text = text.replace("the plan calls it unknown", "a response that does not confirm success")
-    return text.replace("the plan calls it failed", "a response that reports a failure")
+    return error.endswith(DECLARED_FAILURE)

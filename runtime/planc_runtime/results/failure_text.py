@@ -10,7 +10,6 @@ from planc_host.text_sanitizer import sanitize
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.exchange import Exchange, Origin
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.interfaces.reply_class import in_plain_words
 from planc_runtime.results.story import WITHOUT_SERVICE, Story
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.phrases import shorten
@@ -133,7 +132,7 @@ def stories_of(summary: ScenarioSummary) -> list[ReportedStory]:
 
 def story_rows(story: Story) -> list[Row]:
     rows = [Row("measured", story.measured), Row("wanted", story.wanted)]
-    return [*_readable(rows), *evidence_rows(story)]
+    return [*_with_text(rows), *evidence_rows(story)]
 
 
 def evidence_rows(story: Story) -> list[Row]:
@@ -152,11 +151,11 @@ def evidence_rows(story: Story) -> list[Row]:
     if story.xfails:
         rows.append(Row(_ACCEPT, "to make it a known bug, add to `explore together`:"))
         rows += (Row(_ACCEPT, f"  {each}") for each in story.xfails)
-    return _readable(rows)
+    return _with_text(rows)
 
 
-def _readable(rows: Iterable[Row]) -> list[Row]:
-    return [Row(label, in_plain_words(text)) for label, text in rows if text]
+def _with_text(rows: Iterable[Row]) -> list[Row]:
+    return [row for row in rows if row.text]
 
 
 def _race_rows(story: Story) -> Iterator[Row]:

@@ -8,8 +8,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
-from planc_runtime.history.operation import Outcome
-from planc_runtime.interfaces.reply_class import derive_class
+from planc_formats.migrations import upgrade_error
 from planc_runtime.results.redaction import Mask, Redactor, stars
 from planc_runtime.results.word_search import LONG
 from planc_vocabulary.operation_verbs import STEPS, VERBS, canonical_verb
@@ -128,7 +127,7 @@ class RecordRedactor:
         masked = dict(self._item(key, each, mask) for key, each in row.items())
         if masked["error"] != row["error"] and not row.get("error_class"):
             # A reader would derive the class from the text.
-            masked["error_class"] = derive_class(Outcome(row["outcome"]), row["error"]).value
+            _, masked["error_class"] = upgrade_error(row["outcome"], row["error"], None)
         return masked
 
     def _sparing_computed(self, secret: bytes) -> bytes:

@@ -177,7 +177,7 @@ def test_a_stale_token_that_the_resource_never_processed_is_inconclusive(
 ) -> None:
     grants = [acquire(1, 0, value=1), acquire(2, 5, value=2)]
     newer = op(2, "write", "x", "b", 2, at=(6, 7))
-    stale = replace(op(1, "write", "x", "a", 1, at=(8, 9)), outcome=outcome, error=error)
+    stale = op(1, "write", "x", "a", 1, at=(8, 9), outcome=outcome, error=error)
     verdict = run_check("fenced", *grants, newer, stale)
     assert verdict.result is Result.INCONCLUSIVE
     assert "`fail on`" in verdict.measured

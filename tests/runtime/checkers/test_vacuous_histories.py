@@ -8,6 +8,7 @@ import pytest
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.history import Operation, Outcome, Result
+from planc_runtime.interfaces.reply_class import ReplyClass
 from support.histories import history, op
 
 CHANGES = {
@@ -97,7 +98,10 @@ def test_an_uncontended_lock(name: str) -> None:
 
 @pytest.mark.parametrize("f", ["increment", "add", "write"])
 def test_a_service_that_refuses_every_write_is_reported_as_such(f: str) -> None:
-    refused = [replace(each, outcome=Outcome.FAIL, error="409") for each in changes(f)]
+    refused = [
+        replace(each, outcome=Outcome.FAIL, error="409", error_class=ReplyClass.REJECTED)
+        for each in changes(f)
+    ]
     value = {"increment": 0, "add": []}.get(f)
     seen = [done("read", ("x",), at, value) for at in range(10, 13)]
     checked = history(*refused, *seen)

@@ -8,6 +8,7 @@ import pytest
 
 from planc_runtime.clients.error_samples import KINDS, ErrorSamples
 from planc_runtime.clients.exchange_text import exchange_of
+from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.excerpts import WIDTH, excerpt
@@ -16,7 +17,8 @@ from planc_runtime.plan.undecodable_body import Undecodable
 
 def reply(text, status=500):
     outcome = Outcome.UNKNOWN if status >= 500 else Outcome.FAIL
-    return Reply(outcome, None, str(status), "n1", {"status": status, "text": text})
+    fields = {"status": status, "text": text}
+    return Reply(outcome, None, str(status), "n1", fields, class_of_status(status, outcome))
 
 
 def test_the_latest_error_has_its_own_request_and_time():

@@ -11,6 +11,7 @@ import planc_runtime.api as planc
 from planc_runtime.clients.flow_steps import flow_steps
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from support.histories import class_of_error
 from support.web import client_spec
 
 OK, FAIL, UNKNOWN = Outcome.OK, Outcome.FAIL, Outcome.UNKNOWN
@@ -20,7 +21,13 @@ REQUESTS = [planc.operation(name, (), planc.http("GET", "/")) for name in ("read
 
 def status(code: int, outcome: Outcome = OK, value: Any = None) -> Reply:
     error = None if outcome is OK else str(code)
-    return Reply(outcome, value, error, fields={"status": code, "code": code})
+    return Reply(
+        outcome,
+        value,
+        error,
+        fields={"status": code, "code": code},
+        error_class=class_of_error(outcome, error),
+    )
 
 
 def run(steps: list[Any], replies: list[Reply], name: str = "task") -> tuple[Reply, int]:

@@ -137,9 +137,9 @@ def test_declared_outcomes_override_the_defaults() -> None:
 @pytest.mark.parametrize(
     ("name", "status", "body", "error"),
     [
-        ("cas", "400 -", '{"refused": true}', "the plan calls it failed"),
-        ("cas", "503 -", '{"refused": true}', "503, the plan calls it failed"),
-        ("write", "404 -", '{"refused": true}', "404, the plan calls it failed"),
+        ("cas", "400 -", '{"refused": true}', "a response that reports a failure"),
+        ("cas", "503 -", '{"refused": true}', "503, a response that reports a failure"),
+        ("write", "404 -", '{"refused": true}', "404, a response that reports a failure"),
         ("read", "404 -", "[]", "404"),
     ],
 )
@@ -154,7 +154,7 @@ def test_a_plan_can_declare_404_unknown() -> None:
     errors = {404: asyncio.run(asked(lambda _: answer("404 Not Found", "{}"))).error}
     client = spec(fail_on=frozenset({"404"}))
     errors["fail on"] = asyncio.run(asked(lambda _: answer("404 Not Found", "{}"), client)).error
-    assert errors == {404: "404", "fail on": "404, the plan calls it failed"}
+    assert errors == {404: "404", "fail on": "404, a response that reports a failure"}
 
 
 def test_a_connection_lost_after_the_request_is_unknown() -> None:

@@ -16,7 +16,6 @@ from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec
 from planc_runtime.clients.flow_steps import flow_steps
 from planc_runtime.clients.http import HttpTransport
 from planc_runtime.clients.http_parser import HttpResponse
-from planc_runtime.clients.outcome import build_reply
 from planc_runtime.clients.python import Conflict, PythonTransport, Refused
 from planc_runtime.clients.redis import RedisTransport
 from planc_runtime.clients.sql import SqlTransport, TransactionAborted
@@ -25,7 +24,7 @@ from planc_runtime.history import Operation, Outcome
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.jsonl import decode, encode
 from planc_runtime.interfaces.client import Reply
-from planc_runtime.interfaces.reply_class import ReplyClass, derive_class
+from planc_runtime.interfaces.reply_class import DECLARED_FAILURE, ReplyClass
 from planc_runtime.optional.grpc.transport import GrpcTransport
 from support.web import client_spec
 
@@ -111,7 +110,7 @@ def test_redis_errors(error: str, expected: ReplyClass) -> None:
 
 @pytest.mark.parametrize(
     ("error", "is_served"),
-    [(Conflict("it differs"), True), (Refused("not leader"), False), (Refused("409"), True)],
+    [(Conflict("it differs"), True), (Refused("not leader"), False), (Refused("409"), False)],
 )
 def test_a_python_client_declares_a_conflict(error: Exception, is_served: bool) -> None:
     class Client:
@@ -123,13 +122,6 @@ def test_a_python_client_declares_a_conflict(error: Exception, is_served: bool) 
     transport = PythonTransport(ClientSpec("c", "python", {}, python=Client))
     reply = asyncio.run(transport.ask(Endpoint("n1", "", 0), OperationSpec("cas", ()), {}))
     assert (reply.outcome, recorded(reply).served) == (Outcome.FAIL, is_served)
-
-
-def test_a_plug_in_that_sets_no_class_keeps_its_results() -> None:
-    reply = build_reply(OperationSpec("cas", ()), Outcome.FAIL, {}, {"status": "EXISTS"})
-    assert not recorded(reply).served
-    reply.error = "409"
-    assert recorded(reply).served
 
 
 def flow(name: str, steps: list[Any], *replies: Reply) -> Operation:
@@ -201,4 +193,19 @@ def test_a_stored_class_outranks_the_text_and_an_unknown_one_is_not_served() -> 
 @pytest.mark.parametrize("status", [400, 401, 404, 408, 409, 410, 412, 429, 500, 503, 202])
 def test_the_class_of_an_old_history_equals_that_of_a_new_one(status: int) -> None:
     for reply in (http(status), http(status, fails_when=has_code(status))):
-        assert derive_class(reply.outcome, reply.error) is reply.error_class
+        row = json.loads(encode(recorded(reply)))
+        del row["error_class"]
+        row["error"] = reply.error.replace(DECLARED_FAILURE, "the plan calls it failed")
+
+        old = decode(json.dumps(row))
+
+        assert (old.error, old.reply_class) == (reply.error, reply.error_class)
+
+
+@pytest.mark.parametrize("outcome", [Outcome.FAIL, Outcome.UNKNOWN])
+def test_no_text_changes_the_class_of_a_live_reply_or_of_its_record(outcome: Outcome) -> None:
+    texts = ["", "busy", "timeout", "absent", "202", "404", "409", "503", "40001 x", "no client"]
+    replies = [Reply(outcome, error=each) for each in texts]
+    stored = [decode(encode(recorded(each))) for each in replies]
+
+    assert {each.reply_class for each in (*replies, *stored)} == {ReplyClass.ERROR}

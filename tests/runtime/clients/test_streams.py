@@ -298,7 +298,7 @@ def test_requests_have_their_outcomes_and_are_sent_once() -> None:
 
     assert asyncio.run(outcomes()) == [
         ("ok", "a"),
-        ("fail", "the plan calls it failed"),
+        ("fail", "a response that reports a failure"),
         ("unknown", "connection lost: closed with code 1011"),
         ("ok", "b"),
         ("fail", "stream refused: 403"),

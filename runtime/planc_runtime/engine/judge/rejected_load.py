@@ -15,7 +15,7 @@ from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.interfaces.reply_class import SERVED, UNANSWERED, ReplyClass, in_plain_words
+from planc_runtime.interfaces.reply_class import SERVED, UNANSWERED, ReplyClass
 
 SUCCESSES = SERVED - {ReplyClass.REJECTED}
 _WORST_RATIOS = {"lower": 1.0, "higher": 0.0}
@@ -71,7 +71,5 @@ def _accepts_total_failure(verdict: Verdict) -> bool:
 
 def describe_errors(operations: Sequence[Operation]) -> str:
     counts = Counter((each.error or each.outcome.value)[:_MAX_QUOTED] for each in operations)
-    listed = [
-        f"{count:,} got {in_plain_words(error)}" for error, count in counts.most_common(_MAX_LISTED)
-    ]
+    listed = [f"{count:,} got {error}" for error, count in counts.most_common(_MAX_LISTED)]
     return ", ".join(listed + ["and others got other errors"] * (len(counts) > _MAX_LISTED))

@@ -17,7 +17,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import PlancError
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.exchange import Exchange, NeverWorked
-from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass, in_plain_words
+from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.excerpts import excerpt
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.plan.value_formatting import show
@@ -77,7 +77,7 @@ def in_one_line(
 ) -> str:
     first = _most_telling(broken)
     exchange, (line, advice) = _exchange(first, config, clients), _fix(first, config)
-    answer = f"`{exchange.request}` got {in_plain_words(exchange.response)}"
+    answer = f"`{exchange.request}` got {exchange.response}"
     when = f"after {_named(set_up)}" if set_up else "even without a fault"
     return f"{_headline(first, broken)}, {when}: {answer}; at {line}, {advice}"
 

@@ -14,7 +14,6 @@ from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
-from planc_runtime.interfaces.reply_class import in_plain_words
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.evaluation_errors import Missing, NotObserved
 from planc_runtime.plan.expr import Qualified, Refuted
@@ -194,7 +193,7 @@ class MajorityService:
         if was_asked:
             details = [outage, "" if self._able(absence) else "none of the other nodes leads"]
             if (failed := absence.last_failure) is not None:
-                details.append(f"the last error: {in_plain_words(failed.error or '')}")
+                details.append(f"the last error: {failed.error or ''}")
             self._violation = Refuted("; ".join(filter(None, details)))
             self._phases.majority_outages[self._violation.reason] = MajorityOutage(
                 self._phases.now(), self._nodes[0].cluster, failed

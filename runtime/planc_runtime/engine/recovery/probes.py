@@ -19,7 +19,7 @@ from planc_runtime.engine.state.failed_steps import is_refusal
 from planc_runtime.engine.state.retries import Retries, Schedule
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.client import Reply
-from planc_runtime.interfaces.reply_class import THROTTLED_STATUSES, ReplyClass, in_plain_words
+from planc_runtime.interfaces.reply_class import THROTTLED_STATUSES, ReplyClass
 from planc_vocabulary.additions import Added
 
 _GAP, _SIMULATED_GAP = 0.1, 0.5
@@ -87,7 +87,7 @@ class Outage:
 
     @property
     def ending(self) -> str:
-        return f"ends with {in_plain_words(self.reply.error or self.reply.outcome.value)}"
+        return f"ends with {self.reply.error or self.reply.outcome.value}"
 
 
 @dataclass(slots=True)

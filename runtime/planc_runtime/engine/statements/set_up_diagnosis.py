@@ -18,7 +18,7 @@ from planc_runtime.engine.temporal_condition_evaluator import OnMiss, evidence
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.exchange import Exchange
-from planc_runtime.interfaces.reply_class import KEY_MISSING, UNANSWERED, in_plain_words
+from planc_runtime.interfaces.reply_class import KEY_MISSING, UNANSWERED
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.entities import Client
@@ -56,7 +56,7 @@ class SetUpDiagnosis:
             rows = (row for each in last.examples for row in exchange_rows(each, seen))
             advice = self.advice(condition, last.examples)
             lines = [
-                f"waiting up to {within:g} s, but so far {in_plain_words(seen)}",
+                f"waiting up to {within:g} s, but so far {seen}",
                 *(f"{row.label + ':':<10}{row.text}" for row in rows),
                 *(advice and f"if this lasts: {advice}").splitlines(),
             ]

@@ -13,11 +13,13 @@ from dataclasses import dataclass, field
 from itertools import count
 from typing import Any
 
+from planc_formats.migrations import upgrade_error
 from planc_runtime.history.history import History
 from planc_runtime.history.importers.drain_expansion import with_drains_expanded
 from planc_runtime.history.importers.events import Event, name_of
 from planc_runtime.history.importers.value_decoding import Encoding, infer_encoding
 from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.phrases import first_few
 
 _OUTCOMES = {"ok": Outcome.OK, "fail": Outcome.FAIL, "info": Outcome.UNKNOWN}
@@ -141,7 +143,8 @@ def _operation(index: int, pair: _Pair, encoding: Encoding, timestamps: list[flo
     event = invoked or completed
     assert event is not None
     decoded = encoding.read(event, completed if outcome is Outcome.OK else None)
-    error = None if completed is None or completed.error is None else str(completed.error)
+    text = None if completed is None or completed.error is None else str(completed.error)
+    error, error_class = upgrade_error(outcome.value, text, None)
     began = timestamps[pair.began]
     return Operation(
         index=index,
@@ -154,6 +157,7 @@ def _operation(index: int, pair: _Pair, encoding: Encoding, timestamps: list[flo
         outcome=outcome,
         value=decoded.value,
         error=error,
+        error_class=None if error_class is None else ReplyClass(error_class),
         node=None if event.node is None else str(event.node),
         began=pair.began,
         ended=pair.ended,

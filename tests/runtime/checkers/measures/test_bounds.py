@@ -24,6 +24,7 @@ from planc_runtime.history import (
     WindowKind,
 )
 from planc_runtime.history.verdict import Result
+from support.histories import op
 
 LATENCY = 0.002
 END = 10.0
@@ -36,7 +37,9 @@ def request(kind: str, due: float, done: float | None, error: str | None = None)
         outcome = Outcome.OK
     else:
         outcome = Outcome.UNKNOWN if error in ("timeout", "500") else Outcome.FAIL
-    return Operation(0, 0, kind, ("k", due), due, due, done, outcome, error=error, workload="w")
+    return op(
+        0, kind, "k", due, at=(due, done), outcome=outcome, error=error, index=0, workload="w"
+    )
 
 
 def measured(
@@ -217,7 +220,7 @@ def test_a_fault_between_two_sparse_requests_was_not_observed() -> None:
 
 
 def test_refusals_that_began_with_a_fault_and_never_ended_may_be_errors() -> None:
-    operations = load((3, inf), ("write",), "the plan calls it failed")
+    operations = load((3, inf), ("write",), "a response that reports a failure")
     assert measured("recovery", operations, (3, 4)).interval.high == inf
     assert measured("availability", operations, (3, 4)).interval == (pytest.approx(0.65), 1)
     # Without a fault, the keys may simply be taken.

@@ -81,9 +81,9 @@ def test_an_error_response_is_a_lower_bound_on_latency() -> None:
     ("error", "advice"),
     [
         ("503", "declare an expected refusal with `fails when`"),
-        ("503, the plan calls it failed", "widen the window"),
-        ("429, the plan calls it failed", "widen the window"),
-        ("502, the plan calls it failed", "narrow the measure"),
+        ("503, a response that reports a failure", "widen the window"),
+        ("429, a response that reports a failure", "widen the window"),
+        ("502, a response that reports a failure", "narrow the measure"),
     ],
 )
 def test_only_an_undeclared_refusal_gets_the_advice_to_declare_it(error: str, advice: str) -> None:
@@ -135,7 +135,7 @@ def test_availability_is_the_share_of_operations_served() -> None:
         *steady(0, 6, every=1),
         unknown(1, "write", "x", 1, at=6, until=7),
         failed(1, "write", "x", 1, at=(7, 8), error="connection refused"),
-        failed(1, "cas", "x", 1, 2, at=(8, 9), error="the plan calls it failed"),
+        failed(1, "cas", "x", 1, 2, at=(8, 9), error="a response that reports a failure"),
         failed(1, "cas", "x", 1, 2, at=(9, 10), error="409"),
     ]
     available = measured("availability", operations)
@@ -382,7 +382,7 @@ def test_send_lag_is_measured_to_the_sending() -> None:
 
 def test_declared_load_shedding_is_timed_only_beside_served_requests() -> None:
     served = op(1, "read", "x", at=(0, 1))
-    shed = failed(2, "read", "x", at=(0, 2), error="503, the plan calls it failed")
+    shed = failed(2, "read", "x", at=(0, 2), error="503, a response that reports a failure")
     undeclared = failed(2, "read", "x", at=(0, 2), error="503")
     assert latency([served, shed], "max").interval == Bounds(2, 2)
     assert latency([served, undeclared], "max").interval == Bounds(2, float("inf"))
