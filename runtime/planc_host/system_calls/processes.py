@@ -6,6 +6,8 @@ import os
 import signal
 import sys
 
+from planc_host.polling import poll
+
 KILL = 9
 """SIGKILL. Windows has no such signal, but passes its number to sessions on other hosts."""
 
@@ -35,13 +37,13 @@ if sys.platform == "win32":
 
         handle, deadline = msvcrt.get_osfhandle(descriptor), time.monotonic() + timeout
         try:
-            while not _winapi.PeekNamedPipe(handle)[0]:
-                if time.monotonic() >= deadline:
-                    return False
-                time.sleep(_PEEK_INTERVAL)
+            return poll(
+                lambda: _winapi.PeekNamedPipe(handle)[0] > 0,
+                deadline=deadline,
+                every=_PEEK_INTERVAL,
+            )
         except BrokenPipeError:
-            pass  # The read returns the end of the pipe.
-        return True
+            return True  # The read returns the end of the pipe.
 
     def take_typed_line() -> bytes | None:
         import msvcrt

@@ -6,11 +6,11 @@ counts only if the plan has caused it.
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Set
 from dataclasses import dataclass
 from typing import Protocol, cast
 
+from planc_host.polling import poll_async
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.outcome import DeclaredReply
 from planc_runtime.engine.nodes.topology import Topology
@@ -60,9 +60,10 @@ class RejectionEvidence:
         """Let an exit be noticed. The client of a real process sees its connection end earlier."""
         if traits_of(self.topology.world.name).simulated:
             return
-        deadline = self.topology.world.now() + _EXIT_DELAY
-        while not self._is_disturbed() and self.topology.world.now() < deadline:  # noqa: ASYNC110
-            await asyncio.sleep(_EXIT_POLL)
+        now = self.topology.world.now
+        await poll_async(
+            self._is_disturbed, deadline=now() + _EXIT_DELAY, every=_EXIT_POLL, clock=now
+        )
 
     def doubt_of_reply(self, client: Client, reply: Reply) -> str:
         status = reply.fields.get("status")

@@ -9,6 +9,7 @@ import shlex
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_host.polling import poll_async
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.http_body import fields_of
@@ -134,11 +135,12 @@ class Readiness:
         if ready is None:
             if isinstance(node.node, HasImageReadiness) and node.machine not in self._not_listening:
                 await node.node.wait_until_listening()
-            end = self.context.now() + UNPROBED_START
-            while node.machine in self._servers and node.running and self.context.now() < end:
-                if self.listens(node):
-                    break
-                await asyncio.sleep(PAUSE)
+            await poll_async(
+                lambda: node.machine not in self._servers or not node.running or self.listens(node),
+                deadline=self.context.now() + UNPROBED_START,
+                every=PAUSE,
+                clock=self.context.now,
+            )
             return
         if ready.after_port and isinstance(node.node, HasImageReadiness):
             await node.node.wait_until_listening(ready.after_port)

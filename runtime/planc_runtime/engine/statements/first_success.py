@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import asyncio
-
+from planc_host.polling import poll_async
 from planc_runtime.engine.judge.rejected_load import any_success, describe_errors, requests_of_loads
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.errors import Inconclusive
@@ -20,12 +19,14 @@ async def withhold_fault(history: History, phases: RunPhases, faults: ActiveFaul
     if faults.all or not phases.workloads:
         return
     names, deadline = {e.name for e in phases.workloads}, phases.now() + FIRST_SUCCESS_TIMEOUT
-    while not any_success(requests_of_loads(history, names)):
-        if phases.load_since is None or phases.now() >= deadline:
-            if ended := [each for each in requests_of_loads(history, names) if each.error]:
-                message = (
-                    f"no request succeeded, so no fault was injected: {describe_errors(ended)}"
-                )
-                raise Inconclusive(message, help="check the client's credentials and paths")
-            return
-        await asyncio.sleep(_POLL_INTERVAL)
+    await poll_async(
+        lambda: phases.load_since is None or any_success(requests_of_loads(history, names)),
+        deadline=deadline,
+        every=_POLL_INTERVAL,
+        clock=phases.now,
+    )
+    if any_success(requests_of_loads(history, names)):
+        return
+    if ended := [each for each in requests_of_loads(history, names) if each.error]:
+        message = f"no request succeeded, so no fault was injected: {describe_errors(ended)}"
+        raise Inconclusive(message, help="check the client's credentials and paths")

@@ -5,11 +5,11 @@ The controller of the pods decides their order and pace. One fault spans the who
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from planc_host.polling import poll_async
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import plain, render_template, render_templates
 from planc_runtime.engine.nodes.topology import Topology
@@ -134,9 +134,10 @@ class Rollouts:
 
     async def _wait_ready(self, node: ClusterNode) -> None:
         """Wait for the plan's own probe, which may be stricter than that of the pod."""
-        deadline = self.context.now() + _FOLLOW_TIMEOUT
-        while not node.running and self.context.now() < deadline:  # noqa: ASYNC110
-            await asyncio.sleep(_POLL)
+        now = self.context.now
+        await poll_async(
+            lambda: node.running, deadline=now() + _FOLLOW_TIMEOUT, every=_POLL, clock=now
+        )
         try:
             if not node.held_down:
                 await self.waiter.wait_ready(node)

@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import AsyncIterator, Callable, Collection, Sequence
 from dataclasses import dataclass
 
+from planc_host.polling import poll_async
 from planc_runtime.engine.stopwatch import spending, spends
 from planc_runtime.interfaces.sql_statements import SqlStatement, StatementWatch
 from planc_runtime.optional.databases.contents import Contents, Databases
@@ -56,8 +57,12 @@ class Observer:
         """Wait until no transaction is open, except on the connections `ended`."""
         deadline = self.now() + _COMMIT_WAIT
         await asyncio.sleep(SHORT_POLL)
-        while self._open_transactions().difference(ended) and self.now() < deadline:  # noqa: ASYNC110
-            await asyncio.sleep(SHORT_POLL)
+        await poll_async(
+            lambda: not self._open_transactions().difference(ended),
+            deadline=deadline,
+            every=SHORT_POLL,
+            clock=self.now,
+        )
 
     @spends(Phase.JOBS)
     async def settle(self, quiet: float, longest: float = 0.0) -> Contents:

@@ -14,6 +14,7 @@ from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
 
+from planc_host.polling import poll_async
 from planc_runtime.interfaces.external_nodes import OtherLog, SidecarExits
 from planc_runtime.optional.backends.kubernetes.image_nodes.holder import HOLDER_LABEL
 from planc_runtime.optional.backends.kubernetes.pod_logs import LogCopier, Position
@@ -292,10 +293,14 @@ class ContainerObserver:
     async def watch_sidecars(self) -> list[SidecarExits]:
         """Wait until each sidecar that has exited either stays up or exits again."""
         began = self._now()
-        while self._now() < began + WATCH_LIMIT and any(  # noqa: ASYNC110
-            self._outlook(pod, each, began) is None for pod, each in self._sidecars()
-        ):
-            await asyncio.sleep(_POLL)
+        await poll_async(
+            lambda: all(
+                self._outlook(pod, each, began) is not None for pod, each in self._sidecars()
+            ),
+            deadline=began + WATCH_LIMIT,
+            every=_POLL,
+            clock=self._now,
+        )
         await self.flush()
         return [
             SidecarExits(

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc_host.file_view.stale_views import stale_readers
 from planc_host.output_folders import JOURNALS
+from planc_host.polling import poll_async
 from planc_runtime.backend_support.data_path import make_folder, short_data_path
 from planc_runtime.backend_support.io_steps.intercepted_world import InterceptedWorld
 from planc_runtime.backend_support.launch import command_line, node_coverage
@@ -464,16 +465,20 @@ class LocalWorld(InterceptedWorld):
 
 async def _require_ended(running: dict[str, list[int]], deadline: float) -> None:
     """Wait for processes to exit. Raises CannotRun with those that miss the deadline."""
-    while left := {name: alive for name, pids in running.items() if (alive := _alive(pids))}:
-        if time.monotonic() > deadline:
-            description = ", ".join(
-                f"{name} (pid {', '.join(map(str, p))})" for name, p in left.items()
-            )
-            raise CannotRun(
-                f"some processes could not be terminated: {description}",
-                help="a process in uninterruptible sleep survives SIGKILL; check its disk",
-            )
-        await asyncio.sleep(0.01)
+    await poll_async(
+        lambda: not any(map(_alive, running.values())),
+        deadline=deadline,
+        every=0.01,
+        clock=time.monotonic,
+    )
+    if left := {name: alive for name, pids in running.items() if (alive := _alive(pids))}:
+        description = ", ".join(
+            f"{name} (pid {', '.join(map(str, p))})" for name, p in left.items()
+        )
+        raise CannotRun(
+            f"some processes could not be terminated: {description}",
+            help="a process in uninterruptible sleep survives SIGKILL; check its disk",
+        )
 
 
 def _alive(pids: list[int]) -> list[int]:

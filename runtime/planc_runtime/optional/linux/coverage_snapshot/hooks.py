@@ -25,6 +25,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from planc_host.polling import poll
 from planc_runtime.code_coverage.node_folder import SAVERS, V8, mark_unsaved
 from planc_runtime.optional.linux.coverage_snapshot import tracing
 from planc_runtime.optional.linux.coverage_snapshot.process_status import ProcessStatus
@@ -67,11 +68,12 @@ class Hook:
 
     def wait(self, deadline: float) -> bool:
         """Wait for the requested save of a running process, and return whether it was made."""
-        while not self.announcement.exists():
-            if procfs.is_gone(self.pid) or time.monotonic() > deadline:
-                return False
-            time.sleep(tracing.POLL_INTERVAL)
-        return True
+        poll(
+            lambda: self.announcement.exists() or procfs.is_gone(self.pid),
+            deadline=deadline,
+            every=tracing.POLL_INTERVAL,
+        )
+        return self.announcement.exists()
 
     def run_alone(self, deadline: float) -> bool:
         """Let a stopped process make the requested save, and return whether it did."""

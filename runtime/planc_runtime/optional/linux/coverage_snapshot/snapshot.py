@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from itertools import compress
 from pathlib import Path
 
+from planc_host.polling import poll
 from planc_runtime.code_coverage.node_folder import GO, SAVERS, Program
 from planc_runtime.optional.linux.coverage_snapshot import (
     go_counters,
@@ -92,9 +93,13 @@ def _stop(pids: Sequence[int], hooks: Path, is_paused: bool) -> None:
         process_tree_signals.send(pid, signal.SIGSTOP)
     with suppress(OSError):
         (hooks / FREEZE).touch()
-    deadline = time.monotonic() + TIMEOUT
-    while not is_paused and not all(map(procfs.is_stopped, pids)) and time.monotonic() < deadline:
-        time.sleep(tracing.POLL_INTERVAL)
+    if not is_paused:
+        deadline = time.monotonic() + TIMEOUT
+        poll(
+            lambda: all(map(procfs.is_stopped, pids)),
+            deadline=deadline,
+            every=tracing.POLL_INTERVAL,
+        )
 
 
 def _ask(hooks: Sequence[Hook], is_crash: bool) -> set[int]:

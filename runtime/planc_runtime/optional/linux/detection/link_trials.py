@@ -12,6 +12,7 @@ import time
 from collections.abc import Callable, Iterator
 from functools import cached_property
 
+from planc_host.polling import poll
 from planc_host.system_calls import namespaces
 from planc_runtime.optional.linux.netns import tcp_reset
 from planc_runtime.optional.linux.netns.bridge import Bridge
@@ -136,10 +137,7 @@ class LinkTrials:
 def _send_until(client: socket.socket, is_counted: Callable[[], object]) -> None:
     """Send a datagram, and wait until it has met the rule that should drop it."""
     client.send(b"lost")
-    deadline = time.monotonic() + _TIMEOUT
-    while not is_counted():
-        _require(time.monotonic() < deadline)
-        time.sleep(_DELAY)
+    _require(bool(poll(is_counted, deadline=time.monotonic() + _TIMEOUT, every=_DELAY)))
 
 
 def _require_next(client: socket.socket, server: socket.socket) -> None:

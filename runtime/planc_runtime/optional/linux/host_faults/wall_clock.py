@@ -11,6 +11,7 @@ import signal
 import time
 from collections.abc import Iterable
 
+from planc_host.polling import poll
 from planc_runtime.optional.linux.host_faults.vdso_patch import Clock, Unpatchable
 from planc_runtime.optional.linux.process import process_tree_signals, procfs
 
@@ -91,10 +92,8 @@ def _patch_running(clock: Clock) -> None:
     deadline = time.monotonic() + _STOP_TIMEOUT
     while True:
         process_tree_signals.send(clock.pid, signal.SIGSTOP)
-        while not procfs.is_stopped(clock.pid) and time.monotonic() < deadline:
-            time.sleep(_TICK)
         try:
-            if not procfs.is_stopped(clock.pid):
+            if not poll(lambda: procfs.is_stopped(clock.pid), deadline=deadline, every=_TICK):
                 raise Unpatchable(f"pid {clock.pid} does not stop")
             if not _is_executing(clock.pid, clock.entries):
                 clock.patch()

@@ -17,6 +17,7 @@ import time
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
+from planc_host.polling import poll
 from planc_host.system_calls import namespaces
 from planc_runtime.optional.linux.netns import link_table, nftables
 from planc_runtime.optional.linux.netns.rtnetlink import LOOPBACK, Interfaces
@@ -248,10 +249,8 @@ class Bridge:
 def wait_until_up(interfaces: Interfaces, index: int) -> None:
     """Wait until an interface is up. Packets that are sent earlier would be lost."""
     deadline = time.monotonic() + _LINK_UP_TIMEOUT
-    while not interfaces.is_up(index):
-        if time.monotonic() > deadline:
-            raise OSError(errno.ENETDOWN, "the link stays down", INTERFACE)
-        time.sleep(_TICK)
+    if not poll(lambda: interfaces.is_up(index), deadline=deadline, every=_TICK):
+        raise OSError(errno.ENETDOWN, "the link stays down", INTERFACE)
 
 
 def _padded(mac: bytes) -> bytes:

@@ -14,6 +14,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
 from typing import TYPE_CHECKING
 
+from planc_host.polling import poll_async
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
     combine_evidence,
@@ -133,15 +134,16 @@ async def _until_counted(
     minimum: int = 1,
 ) -> list[Pair]:
     """Return the pairs whose counter does not increase by `minimum` in time."""
-    loop = asyncio.get_running_loop()
-    deadline = loop.time() + PROBE_TIMEOUT
-    while True:
-        is_last_attempt = loop.time() > deadline
+    missing = list(pairs)
+
+    def are_counted() -> bool:
         current = counts(network, what)
-        missing = [pair for pair in pairs if current[pair] < before[pair] + minimum]
-        if not missing or is_last_attempt:
-            return missing
-        await asyncio.sleep(0.002)
+        missing[:] = [pair for pair in pairs if current[pair] < before[pair] + minimum]
+        return not missing
+
+    clock = asyncio.get_running_loop().time
+    await poll_async(are_counted, deadline=clock() + PROBE_TIMEOUT, every=0.002, clock=clock)
+    return missing
 
 
 # --- counters and messages ---

@@ -14,6 +14,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from planc_host.polling import poll_async
 from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs, Ports
@@ -181,11 +182,4 @@ class _PortFault:
 
 async def _eventually(holds: Callable[[], bool], seconds: float) -> bool:
     clock = asyncio.get_running_loop().time
-    deadline = clock() + seconds
-    while True:
-        is_last_attempt = clock() > deadline
-        if holds():
-            return True
-        if is_last_attempt:
-            return False
-        await asyncio.sleep(0.002)
+    return await poll_async(holds, deadline=clock() + seconds, every=0.002, clock=clock)

@@ -5,10 +5,11 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
+from planc_host.polling import poll_async
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.optional.linux.process.procfs import Process
 
-_POLL, _POLLS = 0.005, 1000
+_POLL, _TIMEOUT = 0.005, 5.0
 
 
 async def confirm_crash(
@@ -18,8 +19,12 @@ async def confirm_crash(
     if child is None:
         return skipped(f"the server of {node} has no child process")
     subject = f"pid {child.pid}, the oldest child of pid {child.parent},"
-    for _ in range(_POLLS):
-        if is_gone(child.pid, child.started):
-            return installed(f"{subject} is gone after SIGKILL", pid=child.pid)
-        await asyncio.sleep(_POLL)
+    clock = asyncio.get_running_loop().time
+    if await poll_async(
+        lambda: is_gone(child.pid, child.started),
+        deadline=clock() + _TIMEOUT,
+        every=_POLL,
+        clock=clock,
+    ):
+        return installed(f"{subject} is gone after SIGKILL", pid=child.pid)
     return indeterminate(f"{subject} was not seen to exit after SIGKILL")

@@ -14,6 +14,7 @@ import signal
 import time
 from collections.abc import Callable
 
+from planc_host.polling import poll
 from planc_runtime.optional.linux.process import libc, procfs
 
 _TICK = 0.001
@@ -94,19 +95,20 @@ def resume(within: float) -> tuple[list[int], bool]:
 
 def _until(number: int, reached: Callable[[int], bool], deadline: float) -> tuple[list[int], bool]:
     sent: set[int] = set()
-    while True:
-        last = time.monotonic() > deadline
+    pids: list[int] = []
+
+    def signal_new_groups() -> bool:
+        """Return whether there were none, and all processes have reached the state."""
         processes = procfs.descendants(os.getpid())
-        pids = [process.pid for process in processes]
+        pids[:] = [process.pid for process in processes]
         new_groups = _groups(processes) - sent
         for group in new_groups:
             send_group(group, number)
         sent.update(new_groups)
-        if not new_groups and all(reached(pid) for pid in pids):
-            return pids, True
-        if last:
-            return pids, False
-        time.sleep(_TICK)
+        return not new_groups and all(map(reached, pids))
+
+    is_complete = poll(signal_new_groups, deadline=deadline, every=_TICK)
+    return pids, is_complete
 
 
 def _groups(processes: list[procfs.Process]) -> set[int]:
