@@ -8,7 +8,8 @@ parts are reordered.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from itertools import takewhile
+
+from planc_vocabulary.common_prefix import common_prefix_length
 
 
 def nearest(word: str, known: Iterable[str]) -> str | None:
@@ -66,7 +67,7 @@ def did_you_mean(word: str, known: Iterable[str]) -> str:
 
 def distance(a: str, b: str) -> int:
     # Numbered names differ only at their ends.
-    shared = sum(takewhile(bool, map(str.__eq__, a, b, strict=False)))
+    shared = common_prefix_length(a, b)
     a, b = a[shared:], b[shared:]
     second_previous_row: list[int] = []
     previous_row = list(range(len(b) + 1))

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 from functools import cache
-from itertools import takewhile
 
 from planc_grammar.reference import read_pages
+from planc_vocabulary.common_prefix import common_prefix_length
 
 _WORD = re.compile(r"\w+|[^\w\s]")
 _TIMELINE_PREFIX = re.compile(r"\b(?:at (?!least|most)\S+|weight \d+) +(?=[a-z])")
@@ -24,9 +24,7 @@ def examples(line: str) -> list[str]:
 
     def similarity(example: str) -> tuple[int, int, int]:
         others = _WORD.findall(example)
-        pairs = takewhile(lambda pair: pair[0] == pair[1], zip(words, others, strict=False))
-        common_prefix_length = len(list(pairs))
-        return -common_prefix_length, -len({*words} & {*others}), len(example)
+        return -common_prefix_length(words, others), -len({*words} & {*others}), len(example)
 
     return sorted(candidates, key=similarity)[:_MAX_EXAMPLES]
 

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from itertools import takewhile
 from math import isnan
 from statistics import median
 from typing import Any
@@ -23,6 +22,7 @@ from planc_runtime.interfaces.unit_formatting import show, show_literal
 from planc_runtime.report.model import WORST_FIRST, PlanReport, ScenarioReport
 from planc_runtime.results.json_record import Record
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.common_prefix import common_prefix_length
 from planc_vocabulary.phrases import plural, shorten
 
 ROWS = 100
@@ -272,8 +272,7 @@ def _shared(titles: Sequence[str]) -> str:
 
 def _common_prefix(texts: Sequence[Sequence[str]]) -> list[str]:
     """Return the words that all texts begin with."""
-    alike = takewhile(lambda words: len(set(words)) == 1, zip(*texts, strict=False))
-    return [words[0] for words in alike]
+    return list(texts[0][: min(common_prefix_length(texts[0], each) for each in texts)])
 
 
 def _value(value: Any, unit: str) -> str:

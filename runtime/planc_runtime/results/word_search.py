@@ -12,9 +12,10 @@ import sys
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Collection, Iterator
-from itertools import accumulate, compress, count, takewhile
-from operator import eq
+from itertools import accumulate, compress, count
 from typing import Literal
+
+from planc_vocabulary.common_prefix import common_prefix_length
 
 type Range = tuple[int, int]
 
@@ -48,7 +49,7 @@ def common_length(ordered: list[bytes], text: bytes) -> int:
     """Return the length of the longest start that a text shares with any of the sorted values."""
     at = bisect_left(ordered, text)
     nearest = ordered[max(at - 1, 0) : at + 1]
-    return max(sum(takewhile(bool, map(eq, each, text, strict=False))) for each in nearest)
+    return max(common_prefix_length(each, text) for each in nearest)
 
 
 class _Heads:

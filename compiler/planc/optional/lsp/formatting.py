@@ -13,10 +13,10 @@ from difflib import SequenceMatcher
 
 from planc.diagnostics import Diagnostic
 from planc.optional.lsp.document import Document
-from planc.optional.lsp.semantic_token_deltas import common_prefix_length
 from planc.syntax.complete_tree_builder import TreeBuilder
 from planc.syntax.top_level_checks import check_order
 from planc.tools.format import join_chunks
+from planc_vocabulary.common_prefix import common_prefix_length
 
 _LINE = re.compile(r"[^\n]*\n|[^\n]+")
 Change = tuple[int, int, str]

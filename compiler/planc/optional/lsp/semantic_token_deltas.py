@@ -6,10 +6,11 @@ of numbers. The delta is one edit that spans the first to the last difference.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from itertools import count
 
 from lsprotocol import types as lsp
+
+from planc_vocabulary.common_prefix import common_prefix_length
 
 
 class TokenCache:
@@ -46,9 +47,3 @@ def _edit(old: list[int], new: list[int]) -> lsp.SemanticTokensEdit:
     head = common_prefix_length(old, new)
     tail = common_prefix_length(old[head:][::-1], new[head:][::-1])
     return lsp.SemanticTokensEdit(head, len(old) - head - tail, new[head : len(new) - tail])
-
-
-def common_prefix_length(a: Sequence[object], b: Sequence[object]) -> int:
-    """Return the length of the common prefix."""
-    pairs = enumerate(zip(a, b, strict=False))
-    return next((i for i, (x, y) in pairs if x != y), min(len(a), len(b)))

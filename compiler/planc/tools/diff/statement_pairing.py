@@ -10,10 +10,10 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from itertools import pairwise, takewhile
-from operator import eq
+from itertools import pairwise
 
 from planc.tools.diff.canonical_form import Form, leaves
+from planc_vocabulary.common_prefix import common_prefix_length
 
 MIN_SIMILARITY = 0.4
 """Below this similarity, two items count as a removal and an addition."""
@@ -67,8 +67,8 @@ def pair(
 
 def equal(old: Sequence[Form], new: Sequence[Form]) -> list[tuple[int, int]]:
     """Pair equal items: those of a common start and end in place, and the others in order."""
-    start = sum(takewhile(bool, map(eq, old, new, strict=False)))
-    end = sum(takewhile(bool, map(eq, reversed(old[start:]), reversed(new[start:]), strict=False)))
+    start = common_prefix_length(old, new)
+    end = common_prefix_length(reversed(old[start:]), reversed(new[start:]))
     indices: dict[Form, list[int]] = {}
     for j, form in enumerate(new[: len(new) - end]):
         indices.setdefault(form, []).append(j)

@@ -12,6 +12,7 @@ from typing import Any
 from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.checkers.transactions.transaction_parser import Transaction
 from planc_runtime.checkers.transactions.version_inference import Anomaly, Key
+from planc_vocabulary.common_prefix import common_prefix_length
 
 
 def remove_aborted_writes(
@@ -114,6 +115,6 @@ def format_version(key: Key, value: Hashable) -> str:
 
 def _difference(one: Sequence[Hashable], other: Sequence[Hashable]) -> str:
     """Describe the first position at which two lists differ."""
-    place = next(n for n, (a, b) in enumerate(zip(one, other, strict=False), 1) if a != b)
+    place = common_prefix_length(one, other) + 1
     first, second = value_text(one[place - 1]), value_text(other[place - 1])
     return f"element {place} is {first} in one and {second} in the other"
