@@ -6,6 +6,7 @@ import os
 import posixpath
 import re
 from collections.abc import Sequence
+lazy from pathlib import Path
 
 from planc import model as m
 from planc.analysis.scope import Local, Scope
@@ -230,7 +231,8 @@ class _TargetResolver:
         if text and "\0" not in text:
             for base in (posixpath.dirname(node.span.path), ""):
                 path = posixpath.normpath(posixpath.join(base, text))
-                if posixpath.isabs(path) or not _is_inside(root / path, root):
+                real = Path(os.path.realpath(root / path))
+                if posixpath.isabs(path) or not real.is_relative_to(root):
                     continue
                 is_folder = os.path.isdir(root / path)
                 marker = (
@@ -247,10 +249,6 @@ class _TargetResolver:
             help = "planc downloads nothing: fetch the chart into the project with `helm pull`"
         self.body.problems.report("missing-file", node.span, message, help=help)
         return m.ReleaseFile(span=node.span, path=text, role=role)
-
-
-def _is_inside(path: os.PathLike[str], root: os.PathLike[str]) -> bool:
-    return os.path.commonpath([os.path.realpath(path), root]) == os.fspath(root)
 
 
 def _constant(expression: m.Expression) -> str | None:

@@ -21,7 +21,8 @@ from planc_host.file_view import overlay
 from planc_host.file_view.foreign_owners import imitate, is_own
 from planc_host.file_view.layer_store import LayerStore
 from planc_host.file_view.layout import KERNEL_FOLDERS, Layout
-from planc_host.file_view.mount_table import MountTable, is_below
+from planc_host.file_view.mount_table import MountTable
+from planc_host.path_containment import is_below
 from planc_host.system_calls import namespaces
 from planc_host.system_calls.forks import fork_quietly
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
-from planc_host.file_view.mount_table import is_below
+from planc_host.path_containment import is_below
 
 KERNEL_FOLDERS = ("/proc", "/sys", "/dev")
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 import os
 import re
 
+from planc_host.path_containment import is_below
+
 
 class MountTable:
     def __init__(self) -> None:
@@ -19,7 +21,3 @@ class MountTable:
         """Return the mount points below a folder, without those below another of them."""
         inner = [each for each in self.kinds if is_below(each, folder)]
         return [each for each in inner if not any(is_below(each, other) for other in inner)]
-
-
-def is_below(path: str, folder: str) -> bool:
-    return path != folder and path.startswith(folder.rstrip("/") + "/")

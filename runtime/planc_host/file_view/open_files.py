@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from typing import NamedTuple
 
-from planc_host.file_view.mount_table import is_below
+from planc_host.path_containment import is_below
 
 
 class Use(NamedTuple):

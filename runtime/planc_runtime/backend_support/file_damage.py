@@ -17,6 +17,7 @@ from typing import NamedTuple
 
 from planc_host.atomic_files import editing_copy
 from planc_host.output_folders import JOURNALS
+from planc_host.path_containment import is_below
 from planc_runtime.interfaces.backend import Damage
 from planc_runtime.interfaces.fault_evidence import Effect, Evidence, installed, skipped
 from planc_vocabulary.phrases import first_few
@@ -84,7 +85,7 @@ def with_spared(evidence: Evidence, spared: Collection[str]) -> Evidence:
 def locate(data: Path, name: str, volumes: Volumes | None = None) -> Path:
     """Return the host's path of a file that `matching_files` has named."""
     for point, folder in sorted((volumes or {}).items(), reverse=True):
-        if name.startswith(f"{point}/"):
+        if is_below(name, point):
             return folder / name[len(point) + 1 :]
     return data / name
 

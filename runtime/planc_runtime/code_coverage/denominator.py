@@ -17,6 +17,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from planc_formats.git_blob_hashes import blob_hash
+from planc_host.path_containment import is_below
 from planc_runtime.code_coverage.go_imports import uninstrumented_files
 from planc_runtime.code_coverage.line_estimate import estimate_lines
 from planc_runtime.code_coverage.own_tests import find_tests
@@ -206,19 +207,19 @@ class _Selection:
 
     def _is_source(self, path: str) -> bool:
         if self._is_among_plans(path):
-            return _is_below(path, self._service_folders) and not self._is_test(path)
+            return _is_below_any(path, self._service_folders) and not self._is_test(path)
         is_compiled = (self._tree.root / f"{path}.map").exists()
         is_auxiliary = posixpath.basename(_top_folder(path)) in _AUXILIARY_FOLDERS
         return not (is_compiled or is_auxiliary or self._is_test(path))
 
     def _is_test(self, path: str) -> bool:
         # A service may well be declared in `tests/plans`.
-        containing = (each for each in self._plan_folders if _is_below(path, [each]))
+        containing = (each for each in self._plan_folders if is_below(path, each))
         *folders, name = path.removeprefix(max(containing, key=len, default="")).split("/")
         return bool(_TEST_FOLDERS.intersection(folders) or _AUXILIARY_FILES.fullmatch(name))
 
     def _is_among_plans(self, path: str) -> bool:
-        return _is_below(path, self._plan_folders)
+        return _is_below_any(path, self._plan_folders)
 
     def _helpers(self) -> set[str]:
         plans = (e for e in self._tree.paths if e.endswith(".plan") and not self._is_test(e))
@@ -237,5 +238,5 @@ def _top_folder(path: str) -> str:
     return "/".join(folders[: folders.count("..") + 1])
 
 
-def _is_below(path: str, folders: Iterable[str]) -> bool:
-    return path.startswith(tuple(f"{each}/" for each in folders))
+def _is_below_any(path: str, folders: Iterable[str]) -> bool:
+    return any(is_below(path, each) for each in folders)

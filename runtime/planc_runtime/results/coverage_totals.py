@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from planc_host.path_containment import is_below
 from planc_runtime.results.percentages import percent
 from planc_runtime.results.scenario_coverage import FileCoverage, Omission, OmissionKind
 from planc_vocabulary.phrases import first_few
@@ -106,5 +107,5 @@ class Coverage:
 
 
 def _component_of(path: str, components: Iterable[str]) -> str:
-    containing = (each for each in components if f"{path}/".startswith(f"{each}/"))
+    containing = (each for each in components if is_below(path, each, or_same=True))
     return max(containing, key=len, default=REST)

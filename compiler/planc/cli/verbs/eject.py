@@ -14,6 +14,7 @@ from planc.cli.output.diagnostics import resolve_plans
 from planc.errors import UsageError, suggestion
 from planc.exit_status import CLEAN, FINDINGS
 from planc.project.project import Project
+from planc_host.path_containment import is_below
 
 FOLDER = "ejected"
 
@@ -78,7 +79,7 @@ def _target(project: Project, given: str | None, test: str) -> str:
         )
     if path.suffix != ".py" or not path.name.startswith("test_"):
         raise UsageError(f"pytest would not find `{relative}`", "call it test_SOMETHING.py")
-    if relative.startswith(f"{project.config.generated}/"):
+    if is_below(relative, project.config.generated):
         raise UsageError(
             f"`{relative}` is in the folder of generated modules",
             "choose a folder of your own with --to",

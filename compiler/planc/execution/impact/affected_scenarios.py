@@ -17,7 +17,7 @@ from pathlib import Path
 from planc.config import ConfigError
 from planc.errors import UsageError
 from planc.execution.impact.changed_file_impact_rules import ChangedFiles
-from planc.execution.impact.file_kinds import is_below
+from planc.execution.impact.file_kinds import is_in_folder
 from planc.execution.impact.line_coverage_store import RunConditions, load_measurements
 from planc.execution.impact.scenario_dependencies import find_dependencies
 from planc.execution.impact.work_tree import WorkTree
@@ -91,7 +91,7 @@ def analyze_impact(
         help = "omit `--changed-since`" if isinstance(error, NoRepository) else error.help
         raise UsageError(error.message, help) from error
     for plan in edited:
-        if not is_below(plan, posixpath.normpath(project.config.plans)):
+        if not is_in_folder(plan, posixpath.normpath(project.config.plans)):
             impact.plans.setdefault(
                 plan, f"{plan} or one of its libraries, outside the plans folder"
             )

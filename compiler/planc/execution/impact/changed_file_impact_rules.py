@@ -10,7 +10,7 @@ from collections.abc import Collection
 from functools import cache
 from pathlib import Path
 
-from planc.execution.impact.file_kinds import FileKind, is_below, kind_of, top_folder
+from planc.execution.impact.file_kinds import FileKind, is_in_folder, kind_of, top_folder
 from planc.execution.impact.line_coverage_store import Measurement, RunConditions
 from planc.execution.impact.python_diff import first_executed_difference
 from planc.execution.impact.scenario_dependencies import Dependencies
@@ -72,7 +72,7 @@ class ChangedFiles:
         for role, outside in scenario.outside_inputs:
             if Path(posixpath.normpath(self._tree.root / path)).is_relative_to(outside):
                 return f"{path}, in a {role} of its containers"
-        if any(path == each or is_below(path, each) for each in scenario.copies):
+        if any(path == each or is_in_folder(path, each) for each in scenario.copies):
             return f"the file {path}, which is copied to its nodes"
         if path in scenario.helpers.files:
             return f"{path}, which its clients, steps or checks use"
@@ -100,15 +100,15 @@ class ChangedFiles:
         folder, name = posixpath.split(path)
         if name != "conftest.py" and not path.startswith("../"):
             return True
-        return is_below("planc.yaml", folder) or any(
-            is_below(each, folder) for each in (*scenario.files, *scenario.plans)
+        return is_in_folder("planc.yaml", folder) or any(
+            is_in_folder(each, folder) for each in (*scenario.files, *scenario.plans)
         )
 
     def _builds(self, path: str, module: str) -> bool:
         """Return whether a Go file is in a module, or the module may use other local modules."""
         go_mod = self._tree.data(f"{module}/go.mod") or b""
         shared = b"=>" in go_mod or any(each.endswith("go.work") for each in self._sides[1])
-        return shared or is_below(path, module)
+        return shared or is_in_folder(path, module)
 
     def _is_template(self, path: str, scenario: Dependencies) -> bool:
         """Return whether a file that looks like documentation may be a template that the code
@@ -116,11 +116,11 @@ class ChangedFiles:
         """
         if path.endswith((SUFFIX, ".go")):
             return False
-        embedded = any(is_below(posixpath.dirname(path), module) for module in scenario.go)
+        embedded = any(is_in_folder(posixpath.dirname(path), module) for module in scenario.go)
         return embedded or not scenario.words.isdisjoint(_path_fragments(path))
 
     def _may_read(self, path: str, scenario: Dependencies) -> bool:
-        if any(is_below(path, module) for module in scenario.go):
+        if any(is_in_folder(path, module) for module in scenario.go):
             return True
         if (self._tree.root / path).is_dir():  # A submodule or link may contain any code.
             return True
@@ -130,7 +130,7 @@ class ChangedFiles:
         if posixpath.basename(path) in self._named and not lists:
             return False
         if path.startswith("../"):
-            return any(is_below(each, top_folder(path)) for each in scenario.files
+            return any(is_in_folder(each, top_folder(path)) for each in scenario.files
                        if each.startswith("../"))  # fmt: skip
         return bool(scenario.files or scenario.go)
 

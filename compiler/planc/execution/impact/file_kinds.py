@@ -9,6 +9,7 @@ from enum import Enum, auto
 from fnmatch import fnmatchcase
 
 from planc.config import CONFIGS
+from planc_host.path_containment import is_below
 
 
 class FileKind(Enum):
@@ -70,10 +71,10 @@ def top_folder(path: str) -> str:
     return "/".join(parts[: parts.count("..") + 1])
 
 
-def is_below(path: str, folder: str) -> bool:
+def is_in_folder(path: str, folder: str) -> bool:
     """Return whether a file is in a folder or its subfolders. Both paths are relative to the
     project root.
     """
     if set(folder.split("/")) <= {"", ".", ".."}:  # The root, or a folder above it.
         return path.split("/").count("..") <= folder.split("/").count("..")
-    return path.startswith(f"{folder}/")
+    return is_below(path, folder)

@@ -24,6 +24,7 @@ from planc.tools.diff.referenced_code_discovery import (
     search_folders,
 )
 from planc.tools.diff.setting_files import is_program
+from planc_host.path_containment import is_below
 from planc_vocabulary.source_languages import COMPILED, Language, language_of
 
 _COMPUTED = re.compile(r"\$?\{[^{}\s\"'`]*\}|\$\w+")
@@ -44,7 +45,7 @@ class CommandFiles:
         self._named: dict[tuple[str, tuple[str, ...]], tuple[set[str], bool]] = {}
 
     def is_among_plans(self, path: str) -> bool:
-        return bool(self._plans) and path.startswith(f"{self._plans}/")
+        return bool(self._plans) and is_below(path, self._plans)
 
     def of(self, text: str, folder: str) -> Found:
         """Return the files of a text of a plan in some folder."""

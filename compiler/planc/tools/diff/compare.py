@@ -50,6 +50,7 @@ from planc.tools.diff.scenario_comparison import (
 from planc.tools.diff.scenario_comparison import compare_scenario as compare_scenarios
 from planc.tools.diff.statement_comparison import compare_statements
 from planc.tools.diff.tag_comparison import compare_tags
+from planc_host.path_containment import is_below
 
 
 @dataclass(frozen=True)
@@ -81,7 +82,7 @@ class Comparison:
             return self
 
         def is_selected(path: str) -> bool:
-            return any(path == each or path.startswith(f"{each}/") for each in wanted)
+            return any(is_below(path, each, or_same=True) for each in wanted)
 
         changes = tuple(
             each for each in self.changes

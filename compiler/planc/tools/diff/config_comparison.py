@@ -26,6 +26,7 @@ from planc.tools.diff.change import (
     by_set,
     by_size,
 )
+from planc_host.path_containment import is_below
 from planc_vocabulary.run_budget import RunBudget
 from planc_vocabulary.severities import SEVERITIES
 
@@ -206,7 +207,7 @@ def _compare_components(old: Any, new: Any) -> Verdict:
     before, after = (each if isinstance(each, dict) else {".": each} for each in (old, new))
 
     def required(shares: Mapping[str, float], folder: str) -> float:
-        containing = (each for each in shares if f"{folder}/".startswith(f"{each}/"))
+        containing = (each for each in shares if is_below(folder, each, or_same=True))
         return shares.get(max(containing, key=len, default="."), 0.0)
 
     changes = {each: required(after, each) - required(before, each) for each in before | after}

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from planc import model as m
 from planc.tools.diff.change import NEUTRAL, Change
 from planc.tools.diff.revision_snapshot import Revision
+from planc_host.path_containment import is_below
 from planc_vocabulary.phrases import plural
 
 
@@ -87,4 +88,4 @@ class Removals:
 
 
 def _within(plan: str, path: str) -> bool:
-    return plan == path or plan.startswith(f"{path}/")
+    return is_below(plan, path, or_same=True)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 
+from planc_host.path_containment import is_below
 from planc_runtime.backend_support.io_steps.attempt import MAX_CONTENT, Attempt
 from planc_vocabulary.io_steps import Verb
 
@@ -25,7 +26,7 @@ class FileSteps:
     def name(self, path: str) -> str | None:
         """Return a path relative to its directory of the disk, or None if it is elsewhere."""
         for folder in self._folders:
-            if path == folder or path.startswith(f"{folder}/"):
+            if is_below(path, folder, or_same=True):
                 return path[len(folder) + 1 :].removesuffix(" (deleted)") or "."
         return None
 
@@ -38,7 +39,7 @@ class FileSteps:
             point + path[len(folder) :]
             for folder, point in self._mounts.items()
             for path in paths
-            if path.startswith(f"{folder}/")
+            if is_below(path, folder)
         )
         if verb in (Verb.SYNCS, Verb.RENAMES):
             return Attempt(verb, names, self._written.get(paths[0], b""))

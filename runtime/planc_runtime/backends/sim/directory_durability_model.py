@@ -9,6 +9,7 @@ import contextlib
 import shutil
 from dataclasses import dataclass
 
+from planc_host.path_containment import is_below
 from planc_runtime.backends.sim.file_content import Content
 from planc_runtime.backends.sim.file_durability_model import File
 from planc_runtime.backends.sim.real_filesystem import (
@@ -150,5 +151,5 @@ def _place(inode: Inode, path: str, paths: dict[Inode, str]) -> None:
         with contextlib.suppress(OSError):
             real.rename(old, path)
             for each, place in paths.items():
-                if place == old or place.startswith(f"{old}/"):
+                if is_below(place, old, or_same=True):
                     paths[each] = path + place[len(old) :]

@@ -26,6 +26,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import BinaryIO, NoReturn
 
+from planc_host.path_containment import is_below
 from planc_runtime.backend_support.disk_errors import DiskErrors, error_state
 from planc_runtime.backend_support.file_damage import PrivateFiles, SizeChange
 from planc_runtime.backend_support.unsynced_changes import Loss, Name, Unsynced
@@ -90,7 +91,7 @@ class Disk:
         self.root = resolved(str(root)) if status(str(root)) else os.path.realpath(root)
 
     def holds(self, path: str) -> bool:
-        return bool(self.root) and (path.startswith(self.root + os.sep) or path == self.root)
+        return bool(self.root) and is_below(path, self.root, or_same=True)
 
     # The following methods apply disk faults.
 

@@ -13,6 +13,7 @@ from collections.abc import Callable
 from fcntl import F_GETFL, fcntl
 from typing import Any
 
+from planc_host.path_containment import is_below
 from planc_host.system_calls.descriptors import is_nameless
 from planc_host.system_calls.paths import IGNORES_LETTER_CASE
 from planc_runtime.backends.sim import blocking_retry_loops, file_calls
@@ -209,7 +210,7 @@ def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int
 
 
 def _is_data_in(project: str, path: str, disk: Disk) -> bool:
-    return path.startswith(f"{project}/") and "/__pycache__/" not in path and not disk.holds(path)
+    return is_below(path, project) and "/__pycache__/" not in path and not disk.holds(path)
 
 
 def _require_same_case(process: Process, path: str) -> None:

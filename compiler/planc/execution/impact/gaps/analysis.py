@@ -20,6 +20,7 @@ from planc.execution.impact.scenario_dependencies import Dependencies, find_depe
 from planc.execution.impact.work_tree import WorkTree
 from planc.pipeline import Result
 from planc.project.project import CompiledPlan, Project, compiled_plans, key_of
+from planc_host.path_containment import is_below
 from planc_host.platform_support import ON_LOCAL
 from planc_vocabulary.phrases import first_few
 
@@ -81,7 +82,7 @@ def _sources(
             return False
         if path in nodes:
             # On sim, Python next to the plans is measured only in the folder of a service.
-            return path in coverage.files or not path.startswith(f"{plans}/")
+            return path in coverage.files or not is_below(path, plans)
         hidden = any(part.startswith(".") or part == "vendor" for part in path.split("/")[:-1]
                      if part != "..")  # fmt: skip
         foreign = path.startswith("../") and top_folder(path) not in siblings

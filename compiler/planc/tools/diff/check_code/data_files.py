@@ -11,6 +11,7 @@ from functools import lru_cache
 
 from planc.tools.diff.check_code.python_modules import CACHED_STATEMENTS, is_inert
 from planc.tools.diff.file_trees import Tree, joined
+from planc_host.path_containment import is_below
 
 EXTENSION = re.compile(r"\.[A-Za-z]\w*$")
 _PLACEHOLDER = re.compile(r"\{[^{}]*\}|%[sd]")
@@ -89,7 +90,7 @@ def mentioned_files(tree: Tree, mentions: Mentions, bases: Sequence[str]) -> set
             nearest = (matching(tree, each, pattern) for each in bases)
             found.update(inside or next(filter(None, nearest), ()))
     for folder in folders:
-        is_innermost = not any(each.startswith(f"{folder}/") for each in folders)
+        is_innermost = not any(is_below(each, folder) for each in folders)
         if is_innermost and (mentions.lists_folders or found.isdisjoint(tree.folders[folder])):
             found.update(data_below(tree, folder))
     return found

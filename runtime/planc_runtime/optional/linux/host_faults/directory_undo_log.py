@@ -11,6 +11,8 @@ import os
 import stat
 from pathlib import Path
 
+from planc_host.path_containment import is_below
+
 Entry = tuple[int, str]
 """The number of a directory and a name in it."""
 Identity = int
@@ -65,7 +67,7 @@ class UnsyncedNames:
         self._pass_on(replaced, moved)
         if replaced in self.durable.values():
             self.successors[replaced] = moved
-        if max(moved, replaced) < 0 and not f"{new}/".startswith(f"{old}/"):
+        if max(moved, replaced) < 0 and not is_below(new, old, or_same=True):
             self.removing_folder(new)
 
     def reused(self, inode: int) -> None:

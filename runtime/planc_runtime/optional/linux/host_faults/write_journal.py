@@ -22,6 +22,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from planc_host.path_containment import is_below
 from planc_runtime.backend_support.sparse_files import Range, nonzero_chunks
 from planc_runtime.optional.linux.host_faults.directory_undo_log import UnsyncedNames
 from planc_runtime.optional.linux.host_faults.file_content_undo_log import (
@@ -68,7 +69,7 @@ class Journal:
         return journal
 
     def holds(self, path: str) -> bool:
-        return path.startswith(f"{self.data}/")
+        return is_below(path, str(self.data))
 
     def mapping(self, file: str, now: os.stat_result) -> None:
         """Track a file that is about to be memory-mapped for writing, by copying its content."""

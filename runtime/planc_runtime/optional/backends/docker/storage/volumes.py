@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from planc_host.path_containment import is_below
 from planc_runtime.backend_support.seat import require_host
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.container import Mount
@@ -59,8 +60,8 @@ class Volumes:
                 continue
             for path, resolved in (await self._resolve(node, mount)).items():
                 place = _target(path)
-                covered = (other for other in by_target if _is_below(other, target))
-                if any(place == other or _is_below(place, other) for other in covered):
+                covered = (other for other in by_target if is_below(other, target))
+                if any(is_below(place, other, or_same=True) for other in covered):
                     continue
                 read_only = mount.read_only or resolved.mount.get("ReadOnly", False)
                 found.mounts[place] = resolved.mount | {"Target": place, "ReadOnly": read_only}
@@ -139,10 +140,6 @@ class Volumes:
 
 def _target(path: str) -> str:
     return posixpath.normpath("/" + path.lstrip("/"))
-
-
-def _is_below(path: str, folder: str) -> bool:
-    return path.startswith(folder.rstrip("/") + "/")
 
 
 def _tmpfs_options(mount: Mount) -> str:
