@@ -14,7 +14,7 @@ from planc.source.span import Span
 
 _JSON_KEYS = {"capability": "ability", "capabilities": "abilities"}
 """The stored keys that differ from the names of their fields."""
-_MISSING = object()
+_MISSING = sentinel("_MISSING")
 _NODE_CLASSES: list[type[Part]] = []
 _FIELDS: dict[type[Part], tuple[tuple[str, Any], ...]] = {}
 _ADAPTERS: dict[type[Part], Any] = {}

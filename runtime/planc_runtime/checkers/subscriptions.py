@@ -28,7 +28,7 @@ from planc_vocabulary.operation_verbs import PUBLISHING_VERBS
 
 REGISTRATION = 1.0
 """Seconds that a server may need to register a subscriber after it has accepted the connection."""
-_NO_KEY = object()
+_NO_KEY = sentinel("_NO_KEY")
 
 
 class Write(NamedTuple):

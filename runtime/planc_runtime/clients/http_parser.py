@@ -10,7 +10,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
-from types import MappingProxyType
 from typing import NamedTuple
 
 import h11
@@ -179,7 +178,7 @@ def parse_simple_head(data: bytes) -> ResponseHead | None:
         length = int(size)
     if status in _WITHOUT_BODY:
         length = 0
-    return ResponseHead(status, MappingProxyType(headers), length, keep_alive)
+    return ResponseHead(status, frozendict(headers), length, keep_alive)
 
 
 def _parse_chunks(data: bytes, at: int) -> tuple[bytes | None, int]:

@@ -11,7 +11,7 @@ import hiredis
 from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.interfaces.text_conversion import WrittenNumber
 
-_INCOMPLETE = object()
+_INCOMPLETE = sentinel("_INCOMPLETE")
 """hiredis's default, False, is also a reply."""
 
 

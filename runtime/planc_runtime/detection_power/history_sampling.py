@@ -64,11 +64,11 @@ def round_robin[T](sources: Iterable[Iterator[T]], at_once: int = _ACTIVE_OBJECT
         for place, source in reversed(list(enumerate(opened))):
             found = next(source, _NONE)
             if found is not _NONE:
-                yield found  # type: ignore[misc]
+                yield found
             elif (another := next(waiting, None)) is not None:
                 opened[place] = another
             else:
                 del opened[place]
 
 
-_NONE = object()
+_NONE = sentinel("_NONE")

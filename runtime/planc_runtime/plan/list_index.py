@@ -24,7 +24,7 @@ Path = tuple[Any, ...]
 
 _MOST_INDEXES = 8
 _LARGEST_WHOLE_FLOAT = 2.0**53
-_ABSENT = object()
+_ABSENT = sentinel("_ABSENT")
 _KINDS = {str: "text", int: "number", float: "number", LongNumber: "number", bool: "boolean"}
 """Two values of one kind are equal or unequal, and never incomparable."""
 

@@ -11,7 +11,7 @@ from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.url_encoding import as_url_template
 
-NOTHING: Any = object()
+NOTHING: Any = sentinel("NOTHING")
 """Sentinel that distinguishes an absent body from `json none`."""
 
 

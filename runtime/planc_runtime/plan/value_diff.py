@@ -36,7 +36,7 @@ _CONTEXT_CHARS = 10
 """Number of characters of a string that are shown before its first difference."""
 _MASKED_CHARS = 16_384
 """Number of characters on each side of a match in which a secret that it touches must lie."""
-_ABSENT = object()
+_ABSENT = sentinel("_ABSENT")
 
 
 def evidence_lines(condition: Expr, scope: Scope, *, is_pass: bool = False) -> Iterator[str]:

@@ -12,8 +12,8 @@ from planc.analysis.preflight.node_sets import Nodes
 Value = Any
 """UNKNOWN, a scalar, a tuple (a list), or a Record, Range or Nodes. All of them are hashable."""
 Names = MutableMapping[str, Value]
-UNKNOWN: Value = object()
-DATA: Value = object()
+UNKNOWN: Value = sentinel("UNKNOWN")
+DATA: Value = sentinel("DATA")
 """An unknown value that is definitely not a node, such as a node's address."""
 _MAX_JOINED_LENGTH = 200_000
 """Longer strings and lists are not joined, so that repeated doubling cannot exhaust memory."""

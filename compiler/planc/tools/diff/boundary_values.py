@@ -17,7 +17,7 @@ from planc.tools.diff import regex_samples
 from planc.tools.diff.canonical_form import Form
 from planc_formats.json_schema.normal_form import is_number
 
-UNKNOWN: Any = object()
+UNKNOWN: Any = sentinel("UNKNOWN")
 """Represents a value that is only known at run time."""
 MEASURED = "what is measured"
 """The head of the form that represents a measure of the run. The measure's type follows it."""

@@ -28,7 +28,7 @@ from planc_vocabulary.operation_semantics import VALUES
 from planc_vocabulary.operation_verbs import VERBS
 
 _STORING = frozenset({"write", "cas", "add", "append", "increment", "decrement"})
-_ANY_KEY = object()
+_ANY_KEY = sentinel("_ANY_KEY")
 """Stands for the keys that a change without a known meaning may delete."""
 
 

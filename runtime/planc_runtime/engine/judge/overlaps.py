@@ -15,7 +15,7 @@ from planc_vocabulary.operation_verbs import READING_VERBS
 
 ENOUGH = 10_000
 """The count at which the search stops, so that a long history costs no more than a short one."""
-_ANY, _ALL = object(), object()
+_ANY, _ALL = sentinel("_ANY"), sentinel("_ALL")
 """Stand for an operation on some key, and for one without a key, which may touch all of them."""
 
 

@@ -56,7 +56,7 @@ if TYPE_CHECKING:
 
 _KILLED = -9
 """The exit status after SIGKILL."""
-UNKNOWN: Any = object()
+UNKNOWN: Any = sentinel("UNKNOWN")
 """The status of a node that has not responded since its last start."""
 _RUNNING = NodeState.RUNNING
 """Polls and conditions compare with this constantly, and looking up a member of an enum is slow."""

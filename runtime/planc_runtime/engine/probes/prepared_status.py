@@ -20,7 +20,7 @@ from planc_runtime.plan.free_names import free_names
 from planc_runtime.plan.requests import Http
 from planc_runtime.plan.scope import Scope
 
-UNUSUAL: Any = object()
+UNUSUAL: Any = sentinel("UNUSUAL")
 _JSON = frozenset({"json"})
 
 

@@ -10,7 +10,6 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 from functools import partial
 from random import Random
-from types import MappingProxyType
 from typing import Any
 
 from planc_runtime.engine.state.cluster_view import ClusterView, Reader
@@ -22,10 +21,10 @@ from planc_runtime.plan.nodeset import NodeView
 from planc_runtime.plan.scope import LazyRandom, Scope
 from planc_runtime.plan.status_reads import StatusRead, parts_of, status_reads
 
-STEP_NAMES: ContextVar[Mapping[str, Any]] = ContextVar("planc_names", default=MappingProxyType({}))
+STEP_NAMES: ContextVar[Mapping[str, Any]] = ContextVar("planc_names", default=frozendict())
 """Additional variables of the steps in the current task, such as `peers` in `after ready`."""
 _FETCHED: ContextVar[tuple[Sequence[Expr], Mapping[int, Any]]] = ContextVar(
-    "planc_fetched", default=((), MappingProxyType({}))
+    "planc_fetched", default=((), frozendict())
 )
 """The readings of the current task's last `fetch`, after the expressions whose ids they use."""
 _EARLIER_EXECUTIONS = ContextVar("planc_earlier_executions", default=0)
@@ -102,7 +101,7 @@ class EvalContext:
         self,
         rng: Random | None = None,
         taken: Sequence[NodeView] = (),
-        names: Mapping[str, Any] = MappingProxyType({}),
+        names: Mapping[str, Any] = frozendict(),
     ) -> Scope:
         """Return the scope for one evaluation, with optional additional variables."""
         names = {**self.hidden_names, **STEP_NAMES.get(), **names}

@@ -213,7 +213,7 @@ def _values(page: Page) -> frozenset[str]:
     return frozenset(html.unescape(each).strip() for each in re.split("<[^>]*>", page.text))
 
 
-_ANY = object()
+_ANY = sentinel("_ANY")
 
 
 def _states(page: Page) -> dict[Place, Any]:

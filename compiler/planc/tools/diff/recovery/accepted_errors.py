@@ -15,7 +15,7 @@ _CODES = ("code", "status", "exit")
 _ERROR_TEXTS = ("error", "errors", "details")
 _USUAL_CODES = (500, 503, 599)
 _NOT_IMPLEMENTED = 501
-_SOME_TEXT = object()
+_SOME_TEXT = sentinel("_SOME_TEXT")
 """An error message, of which only its presence is known."""
 _COMPARISONS: dict[str, Callable[[Any, Any], bool]] = {
     "==": operator.eq,

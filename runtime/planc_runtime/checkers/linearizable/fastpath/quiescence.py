@@ -16,7 +16,7 @@ from planc_runtime.checkers.linearizable.fastpath.opcodes import CAS, READ, REFU
 
 MAX_CONCURRENT = 8
 """The maximum size of a group of overlapping operations."""
-_IMPOSSIBLE = object()
+_IMPOSSIBLE = sentinel("_IMPOSSIBLE")
 
 
 Step = tuple[int, Hashable, Hashable, float, float]

@@ -27,7 +27,7 @@ _LENGTHS = (16, 64, 512, 4096)
 """The excerpt lengths to try, counted in ok calls."""
 _LOCK_LENGTHS = (1, 2, 3, 4, 8, *_LENGTHS)
 """The last few calls determine who holds a lock, so shorter excerpts are tried first."""
-_OTHER_STATE = object()
+_OTHER_STATE = sentinel("_OTHER_STATE")
 """A state that no call in the history observes."""
 
 
