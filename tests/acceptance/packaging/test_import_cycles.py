@@ -1,7 +1,13 @@
-"""No import cycle spans packages. Imports in functions and under TYPE_CHECKING count too."""
+"""The files of the source import each other in no circle, apart from those listed here.
 
+Every import counts, also a lazy one, one inside a function and one that only annotations use.
+"""
+
+import ast
 from collections import defaultdict
-from graphlib import TopologicalSorter
+from graphlib import CycleError, TopologicalSorter
+from importlib.util import find_spec
+from pathlib import Path
 
 import grimp
 import pytest
@@ -9,6 +15,19 @@ from scipy.sparse import dok_array
 from scipy.sparse.csgraph import connected_components
 
 from planc_host import OWN_PACKAGES
+
+BACKWARD_IMPORTS = [
+    # A call is an expression, and its arguments and settings are expressions.
+    ("planc.analysis.expression_resolver", "planc.analysis.call_resolver"),
+    # A comprehension is an expression, and its loops contain expressions of every kind.
+    ("planc_runtime.plan.comprehensions", "planc_runtime.plan.loop_analysis"),
+    ("planc_runtime.pytest_plugin.scenario_items", "planc_runtime.pytest_plugin.report_folders"),
+    ("planc_runtime.results.fault_caveats", "planc_runtime.results.summary"),
+]
+"""The imports that close a circle, because the grammar is recursive there."""
+SIMULATOR = "planc_runtime.backends.sim"
+"""Its objects refer to each other as those of a kernel do: a process to its loop, the loop to the
+network, and a socket to its process. Their annotations therefore form circles, but nothing else."""
 
 
 def test_every_import_cycle_is_inside_one_package():
@@ -28,16 +47,75 @@ def test_every_import_cycle_is_inside_one_package():
     assert [sorted(each) for each in packages.values() if len(each) > 1] == []
 
 
-@pytest.mark.parametrize(
-    "package", ["planc_runtime.backends.sim", "planc.pipeline", "planc.tools.diff"]
-)
-def test_only_type_annotations_form_cycles(package):
-    root = package.partition(".")[0]
-    graph = grimp.build_graph(root, exclude_type_checking_imports=True, cache_dir=None)
-    modules = graph.find_descendants(package)
-
-    layers = TopologicalSorter(
-        {each: graph.find_modules_directly_imported_by(each) for each in modules}
+def names_beyond_annotations(tree: ast.Module) -> set[str]:
+    """Return the names that a module evaluates when it runs."""
+    annotations = (
+        getattr(node, field, None) for node in ast.walk(tree) for field in ("annotation", "returns")
     )
+    skipped = {part for each in annotations if each is not None for part in ast.walk(each)}
+    return {e.id for e in ast.walk(tree) if isinstance(e, ast.Name) and e not in skipped}
 
-    layers.prepare()  # Its CycleError names the modules.
+
+def imports_for_annotations(module: str) -> set[str]:
+    """Return the modules whose names only the annotations of a module use."""
+    tree = ast.parse(Path(find_spec(module).origin).read_text(encoding="utf-8"))
+    names = defaultdict(set)
+    for node in ast.walk(tree):
+        if isinstance(node, ast.ImportFrom):
+            names[node.module].update(each.asname or each.name for each in node.names)
+    evaluated = names_beyond_annotations(tree)
+    return {source for source, imported in names.items() if imported.isdisjoint(evaluated)}
+
+
+def imports_of(*packages: str) -> dict[str, set[str]]:
+    graph = grimp.build_graph(*packages, cache_dir=None)
+    # A module that runs as `__main__` may import itself under its real name.
+    return {each: graph.find_modules_directly_imported_by(each) - {each} for each in graph.modules}
+
+
+def circle_in(imports: dict[str, set[str]], *, without: list[tuple[str, str]]) -> list[str]:
+    """Return the modules of one circle, each of which the next one imports, or an empty list."""
+    rest = {a: {b for b in imported if (a, b) not in without} for a, imported in imports.items()}
+    try:
+        TopologicalSorter(rest).prepare()
+    except CycleError as error:
+        return error.args[1]
+    return []
+
+
+@pytest.fixture(scope="module")
+def imports() -> dict[str, set[str]]:
+    found = imports_of(*OWN_PACKAGES)
+    simulator = {each for each in found if each.startswith(f"{SIMULATOR}.")}
+    for module in simulator:
+        found[module] -= imports_for_annotations(module) & simulator
+    return found
+
+
+def test_only_the_listed_imports_close_a_circle(imports):
+    assert circle_in(imports, without=BACKWARD_IMPORTS) == []
+
+
+@pytest.mark.parametrize("listed", BACKWARD_IMPORTS, ids=lambda each: each[0])
+def test_each_listed_import_still_closes_a_circle(imports, listed):
+    others = [each for each in BACKWARD_IMPORTS if each != listed]
+
+    assert set(listed) <= set(circle_in(imports, without=others))
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "lazy from ring.first import name",
+        "lazy import ring.first",
+        "def late():\n    from ring.first import name",
+        "if TYPE_CHECKING:\n    from ring.first import name",
+    ],
+)
+def test_a_deferred_import_closes_a_circle_too(tmp_path, monkeypatch, statement):
+    (package := tmp_path / "ring").mkdir()
+    for name, text in {"__init__": "", "first": "import ring.second", "second": statement}.items():
+        (package / f"{name}.py").write_text(f"{text}\n")
+    monkeypatch.syspath_prepend(tmp_path)
+
+    assert set(circle_in(imports_of("ring"), without=[])) == {"ring.first", "ring.second"}
