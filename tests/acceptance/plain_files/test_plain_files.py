@@ -30,7 +30,7 @@ scenario "it works" {
   expect %s
 }
 """
-SERVER = """import asyncio, mmap, os, signal, sys
+SERVER = """import asyncio, mmap, os, signal, sqlite3
 from pathlib import Path
 
 FILES, SHARED = (Path(__file__).parents[1] / each / "0" for each in ("files", "storage"))
@@ -167,6 +167,7 @@ def run_probe(body: str, backend: str, user: int = USER) -> tuple[str, str]:
     with host_of(user) as host, template() as files:
         host.add_probe(0, ("project", "shared"), files)
         os.link(host.places["project"] / "0/tree/leaf", host.places["project"] / "0/twin")
+        os.truncate(host.places["project"] / "0/db", 2 << 20)
         (host.project / "plans/app.py").write_text(SERVER + body)
         done = host.planc(PLAN % ("app", 'http GET "/" has code == 200'), backend)
         (summary,) = host.project.glob("reports/*/scenarios/*/summary.json")
@@ -193,6 +194,24 @@ def test_a_broken_service_fails_after_exact_repairs(backend: str):
     verdict, output = run_probe(body, backend)
     assert verdict == "failed", output
     assert "private view" not in output
+
+
+def test_a_simulation_copies_a_large_database_only_when_it_writes():
+    body = """
+    def is_copied():
+        return os.stat(FILES / "db").st_ctime_ns != created
+
+    created = os.stat(FILES / "db").st_ctime_ns
+    database = sqlite3.connect(FILES / "db")
+    assert database.execute("select text from notes").fetchall() == [("ink",)]
+    assert not is_copied()
+    with database:
+        database.execute("insert into notes values ('pen')")
+    again = sqlite3.connect(FILES / "db").execute("select count(*) from notes")
+    return is_copied() and again.fetchone() == (2,)
+"""
+    verdict, output = run_probe(body, "sim", user=0)
+    assert verdict == "passed", output
 
 
 def test_frequent_signals_fail_no_rename():

@@ -14,11 +14,11 @@ class Places:
         """`existing` has the places that the test has filled before the service began."""
         self._existing, self._number = existing, number
         self._new = {"data": Path(data), "TMPDIR": Path(tempfile.gettempdir())}
-        self.used = set()
+        self._used = set()
 
     def __getitem__(self, place):
-        is_first = place not in self.used
-        self.used.add(place)
+        is_first = place not in self._used
+        self._used.add(place)
         if place not in self._new:
             return Path(self._existing[place], str(self._number))
         folder = self._new[place] / f"probe-{self._number}"

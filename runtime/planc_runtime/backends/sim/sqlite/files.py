@@ -6,9 +6,10 @@ import ctypes
 import os
 
 from planc_runtime.backends.sim import file_calls
-from planc_runtime.backends.sim.file_descriptors import Descriptor
+from planc_runtime.backends.sim.file_descriptors import Descriptor, open_path
 from planc_runtime.backends.sim.io_steps import file_step
 from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.real_filesystem import path_of, real
 from planc_runtime.backends.sim.sqlite.c_api import IOERR_READ, IOERR_SHORT_READ, OK
 from planc_runtime.backends.sim.sqlite.locks import Locks
 from planc_vocabulary.io_steps import Verb
@@ -30,6 +31,8 @@ class DatabaseFile:
         self.open = True
         self.new_journal = False
         """True if the next sync must also sync the directory, as SQLite does for a new journal."""
+        self.is_deferred = False
+        """True until the first change if the file has only been opened for reading."""
         process.adopt(self)
 
     def read(self, into: int, count: int, offset: int) -> int:
@@ -45,6 +48,7 @@ class DatabaseFile:
     @file_step(file_calls.writing_memory)
     def write(self, source: int, count: int, offset: int) -> None:
         """Write bytes from a C buffer. Raises OSError on a full disk."""
+        self._open_for_writing()
         rest = ctypes.string_at(source, count)
         # SQLite's own file layer also continues after a short write.
         while self.open and rest:
@@ -54,9 +58,17 @@ class DatabaseFile:
 
     @file_step(lambda self, size: file_calls.on_file(Verb.TRUNCATES, self.number))
     def truncate(self, size: int) -> None:
+        self._open_for_writing()
         if self.open:
             _ftruncate(self.number, size)
             self.descriptor.truncated()
+
+    def _open_for_writing(self) -> None:
+        if self.is_deferred and self.open:
+            writable = open_path(self.process, path_of(self.number), os.O_RDWR | os.O_CLOEXEC)
+            real.dup2(writable, self.number, inheritable=False)
+            _close(writable)
+            self.is_deferred = False
 
     def sync(self) -> None:
         """Sync the file. Raises OSError on a failing disk."""

@@ -16,7 +16,7 @@ from planc_runtime.backends.sim.file_descriptors import Descriptor, begin_sync, 
 from planc_runtime.backends.sim.io_steps import file_step
 from planc_runtime.backends.sim.patches.path_operations import absolute_path
 from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.real_filesystem import real
+from planc_runtime.backends.sim.real_filesystem import real, status
 from planc_runtime.backends.sim.sqlite import c_api as c
 from planc_runtime.backends.sim.sqlite.files import DatabaseFile
 from planc_vocabulary.io_steps import Verb
@@ -24,6 +24,7 @@ from planc_vocabulary.io_steps import Verb
 NAME = "planc"
 _READONLY, _READWRITE, _CREATE, _DELETE_ON_CLOSE, _EXCLUSIVE = 1, 2, 4, 8, 16
 _JOURNALS = 0x800 | 0x4000 | 0x80000
+_LARGE = 1 << 20
 _SECTOR, _POWERSAFE_OVERWRITE = 4096, 0x1000
 _JULIAN_1970 = 210_866_760_000_000
 """Milliseconds from the Julian day epoch to the Unix epoch."""
@@ -153,18 +154,29 @@ def _open(_: Any, name: bytes | None, file: Any, flags: int, out: Any) -> int | 
     os_flags = os.O_CLOEXEC | (os.O_RDONLY if flags & _READONLY else os.O_RDWR)
     os_flags |= os.O_CREAT if flags & _CREATE else 0
     os_flags |= os.O_EXCL if flags & _EXCLUSIVE else 0
-    opened = open_path(process, path, os_flags, 0o644)
+    is_deferred = bool(flags & _READWRITE) and _is_costly_to_open(process, path)
+    opened = open_path(process, path, os.O_CLOEXEC if is_deferred else os_flags, 0o644)
     descriptor = Descriptor(process, opened)
     if name is None or flags & _DELETE_ON_CLOSE:
         with disk.renaming(path):
             _real["unlink"](path)
     database = _files[number] = DatabaseFile(process, path, opened, descriptor)
+    database.is_deferred = is_deferred
     database.new_journal = bool(flags & _CREATE and flags & _JOURNALS)
     file.contents.number = number
     file.contents.methods = ctypes.addressof(_METHODS)
     if out:
         out[0] = flags
     return None
+
+
+def _is_costly_to_open(process: Process, path: str) -> bool:
+    """The view copies a file that is opened for writing, even if SQLite then only reads it."""
+    if process.host.disk.holds(path) or (found := status(path)) is None:
+        return False
+    # The view cannot take over a file of another owner once that is open.
+    is_own = (found.st_uid, found.st_gid) == (real.geteuid(), real.getegid())
+    return found.st_size >= _LARGE and is_own and bool(real.access(path, os.W_OK))
 
 
 def _delete(_: Any, name: bytes, sync_folder: int) -> None:

@@ -67,7 +67,8 @@ class ViewCalls:
         """Let the kernel succeed, or else return the work that replaces the call."""
         repairs, arguments = self._repairs, call.arguments
         if name.startswith("rename"):
-            return self._rename(call, *_paths(name, arguments, caller), name == "renameat2")
+            old, new = _paths(name, arguments, caller)
+            return self._rename(call, old, new, arguments[4] if name == "renameat2" else 0)
         if name.startswith("link"):
             return self._link(name, call, caller)
         if name in _SYNCS:
@@ -85,8 +86,8 @@ class ViewCalls:
             repairs.allow_name(*_paths(name, arguments, caller))
         return None
 
-    def _rename(self, call: Call, old: str, new: str, has_flags: bool) -> Callable[[], None] | None:
-        repairs, flags = self._repairs, call.arguments[4] if has_flags else 0
+    def _rename(self, call: Call, old: str, new: str, flags: int) -> Callable[[], None] | None:
+        repairs = self._repairs
         if not repairs.crosses_mounts(old, new):
             repairs.allow_rename(old, new)
             if flags & _EXCHANGE:
