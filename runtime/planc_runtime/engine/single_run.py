@@ -133,6 +133,9 @@ class _Run:
                 partial(self._execute_in_fork, backend), self._config, settings, backend
             )
         except NotIsolated as error:
+            # Its files may be half written, and may have tokens that only its history reveals.
+            self._work.clear()
+            copy_plan(self._config.declaration.plan, self._work.path)
             return self._conclude(error)
 
     def _prepare(self) -> tuple[Backend, Settings]:

@@ -45,6 +45,12 @@ class WorkFolder:
             changed = [each for each in files if each.is_file() and self._rewrite(each)]
         return self.path / SUMMARY in changed
 
+    def clear(self) -> None:
+        with writing(self.path):
+            for each in self.path.iterdir():
+                discard(each)
+            (self.path / "logs").mkdir()
+
     def mark_ready(self) -> None:
         """Note that the files are complete and masked. Another process may publish them."""
         with writing(self.path):

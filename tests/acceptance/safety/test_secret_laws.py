@@ -107,7 +107,7 @@ def test_a_simulation_that_dies_leaves_no_token_that_only_it_knew(tmp_path):
 
     assert "the process of the simulation ended" in done.stdout
     assert leaks(tmp_path, done, issued) == []
-    assert len(list((tmp_path / "project" / SCENARIO).glob("data/n1/of_masked*"))) == 3
+    assert not (tmp_path / "project" / SCENARIO / "data").exists()
 
 
 @pytest.mark.parametrize("forgets", [False, True])
