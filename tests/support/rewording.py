@@ -11,13 +11,14 @@ from planc_runtime.errors import PlancError
 from planc_runtime.history import Operation, Verdict
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.results import summary
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.json_record import Record
 
 _ASSIGNED = {Reply: ("error",), Operation: ("error",), PlancError: ("message", "help")}
 _CONSTRUCTED = {Verdict: ("measured", "wanted", "evidence"), Measurement: ("reason", "note")}
 _RECORDED = {
     summary.ExpectationSummary: ("measured", "wanted", "evidence", "log_lines"),
-    summary.FaultSummary: ("proof", "healed", "effect"),
+    FaultSummary: ("proof", "healed", "effect"),
     summary.OmissionSummary: ("reason",),
     summary.Reason: ("text",),
     summary.ScenarioSummary: ("because", "remarks"),

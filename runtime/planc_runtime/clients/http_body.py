@@ -14,8 +14,8 @@ from planc_runtime.clients.http_parser import CutResponse, HttpResponse
 from planc_runtime.clients.issued_tokens import tokens_in, tokens_in_headers
 from planc_runtime.interfaces.exact_json import DECODER, parse_json
 from planc_runtime.interfaces.http_headers import Headers
+from planc_runtime.plan.evaluation_errors import BodyTruncated
 from planc_runtime.plan.page_text import UTF_8, in_charset
-from planc_runtime.plan.scope import BodyTruncated
 from planc_runtime.plan.undecodable_body import CUT_BY_FAULT, Undecodable
 from planc_runtime.results.known_secrets import SECRETS
 

@@ -27,7 +27,7 @@ from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.fault_formatting import applied_text
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.sourcemap import PlanLine
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_vocabulary.faults import (
     FAULTS,
     HEALED_BY_START,

@@ -10,6 +10,7 @@ from typing import Any, ClassVar
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.cell_texts import as_typed, texts_at
 from planc_runtime.plan.evaluation_errors import (
+    BodyUndecodable,
     Incomparable,
     Missing,
     NoColumn,
@@ -33,7 +34,7 @@ from planc_runtime.plan.expr import (
 )
 from planc_runtime.plan.nodeset import flat
 from planc_runtime.plan.ranges import Range
-from planc_runtime.plan.scope import BodyUndecodable, Scope
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.truth import (
     LIST_CONDITIONS,
     checked_list,

@@ -48,6 +48,18 @@ class NoColumn(Missing):
     """A query result has no such column. This is a plan error, which `or none` does not hide."""
 
 
+class BodyUndecodable(Missing):
+    """An expression used a body that cannot be decoded. `or none` does not hide this."""
+
+
+class BodyTruncated(BodyUndecodable):
+    """A body may be incomplete, which any crash can cause."""
+
+
+class BodyCut(BodyTruncated):
+    """A fault may have cut a body short."""
+
+
 class WrongItems(Missing):
     """A function is not defined for the items of a list, as `sorted` is not for records.
 

@@ -22,18 +22,6 @@ def response_name(name: str) -> str:
     return f"response of {name}"
 
 
-class BodyUndecodable(Missing):
-    """An expression used a body that cannot be decoded. `or none` does not hide this."""
-
-
-class BodyTruncated(BodyUndecodable):
-    """A body may be incomplete, which any crash can cause."""
-
-
-class BodyCut(BodyTruncated):
-    """A fault may have cut a body short."""
-
-
 class SystemView(Protocol):
     """The state of the system as the engine last observed it."""
 

@@ -5,8 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
+from planc_runtime.plan.evaluation_errors import BodyCut, BodyUndecodable
 from planc_runtime.plan.expr import Expr
-from planc_runtime.plan.scope import BodyCut, BodyUndecodable, Scope
+from planc_runtime.plan.scope import Scope
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -14,8 +14,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.pytest_plugin.collection import GeneratedModule, register_tag, title_keywords
-from planc_runtime.pytest_plugin.report_folders import PlanInProject
-from planc_runtime.pytest_plugin.scenario_items import DECLARATION, CollectedTest
+from planc_runtime.pytest_plugin.scenario_items import DECLARATION, CollectedTest, PlanInProject
 from planc_runtime.session_request import IndexedTest
 
 _COLLECTION_HOOKS = (

@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 from functools import lru_cache
 from pathlib import Path
 from typing import Any
@@ -13,18 +12,9 @@ from typing import Any
 import pytest
 
 from planc_host.output_folders import portable_path
-from planc_runtime.pytest_plugin.scenario_items import declaration_of
+from planc_runtime.pytest_plugin.scenario_items import PlanInProject, declaration_of
 
 _DEFAULT = "reports"
-
-
-@dataclass(frozen=True)
-class PlanInProject:
-    root: Path
-    source: str
-    """The plan's path from the root."""
-    key: str
-    """The plan's folder in a report directory."""
 
 
 def plan_of(item: pytest.Item) -> PlanInProject | None:

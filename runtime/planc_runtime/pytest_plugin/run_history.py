@@ -7,7 +7,8 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from planc_host.source_snapshot import SourceSnapshot
-from planc_runtime.pytest_plugin.report_folders import PlanInProject, settings_of
+from planc_runtime.pytest_plugin.report_folders import settings_of
+from planc_runtime.pytest_plugin.scenario_items import PlanInProject
 from planc_runtime.results.manifest import discard_earlier_results, record_sources
 from planc_runtime.results.progress_messages import OK_VERDICTS
 

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import re
+from dataclasses import dataclass
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 if TYPE_CHECKING:
     import pytest
 
     from planc_runtime.plan.scenario import ScenarioDeclaration
-    from planc_runtime.pytest_plugin.report_folders import PlanInProject
 
 DECLARATION = "planc_scenario"
 """The attribute of the function that holds the scenario, and the mark that holds that of a row."""
@@ -17,6 +18,15 @@ REPEAT = "planc_repeat"
 """The parameter that numbers the repetitions of a scenario."""
 NOTE = "planc"
 """The attribute of a test report that has the fields of a `ReportNote`."""
+
+
+@dataclass(frozen=True)
+class PlanInProject:
+    root: Path
+    source: str
+    """The plan's path from the root."""
+    key: str
+    """The plan's folder in a report directory."""
 
 
 class CollectedTest(NamedTuple):

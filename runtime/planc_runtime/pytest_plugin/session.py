@@ -22,14 +22,10 @@ from planc_runtime import parent_watchdog
 from planc_runtime.errors import PlancError
 from planc_runtime.pytest_plugin.duplicates import remove_duplicates
 from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc
-from planc_runtime.pytest_plugin.report_folders import (
-    PlanInProject,
-    plan_of,
-    report_folders,
-    settings_of,
-)
+from planc_runtime.pytest_plugin.report_folders import plan_of, report_folders, settings_of
 from planc_runtime.pytest_plugin.scenario_items import (
     CollectedTest,
+    PlanInProject,
     declaration_of,
     fields_of,
     repetition_of,

@@ -11,8 +11,12 @@ import pytest
 
 from planc_runtime.plan.entities import Plan
 from planc_runtime.plan.sourcemap import project_root
-from planc_runtime.pytest_plugin.report_folders import PlanInProject
-from planc_runtime.pytest_plugin.scenario_items import DECLARATION, CollectedTest, fields_of
+from planc_runtime.pytest_plugin.scenario_items import (
+    DECLARATION,
+    CollectedTest,
+    PlanInProject,
+    fields_of,
+)
 from planc_vocabulary.module_header import generated_from
 
 

@@ -18,8 +18,9 @@ from planc_runtime.report.cycle_diagram import named
 from planc_runtime.results import fault_selection
 from planc_runtime.results.account_rows import losses_without_fault, replica_rows, without_fault
 from planc_runtime.results.failure_text import stories_of
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.story import Story, StoryFault
-from planc_runtime.results.summary import ExpectationSummary, FaultSummary, ScenarioSummary
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_vocabulary.phrases import plural
 
 MAX_FAULTS = 5

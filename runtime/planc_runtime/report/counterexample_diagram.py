@@ -16,7 +16,7 @@ from typing import Any
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.node_role_timeline import class_of
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_vocabulary.phrases import shorten
 
 LETTER = 7.0

@@ -15,7 +15,8 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.node_role_timeline import class_of
 from planc_runtime.report.plain_text import format_value
-from planc_runtime.results.summary import ExpectationSummary, FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
+from planc_runtime.results.summary import ExpectationSummary
 
 WIDTH, HEIGHT = 1000.0, 150.0
 LEFT, RIGHT, TOP, BOTTOM = 92.0, 70.0, 12.0, 22.0

@@ -13,7 +13,8 @@ from typing import Any
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.jsonl_reader import read_records
-from planc_runtime.results.summary import FaultSummary, ScenarioSummary
+from planc_runtime.results.fault_summary import FaultSummary
+from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.faults import FAULTS
 
 ROUNDED = 1e-6

@@ -30,14 +30,10 @@ from planc_runtime.results.failure_text import (
     reason_rows,
     stories_of,
 )
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.manifest import line_number
 from planc_runtime.results.part_verdicts import PartResult, part_results
-from planc_runtime.results.summary import (
-    ExpectationSummary,
-    FaultSummary,
-    ScenarioSummary,
-    ScenarioVerdict,
-)
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.output_terms import explain_terms
 
 if TYPE_CHECKING:

@@ -14,8 +14,8 @@ from typing import NamedTuple
 from pydantic import Field
 
 from planc_host.forked_call import in_parent
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.json_record import Record, read_record, write_record
-from planc_runtime.results.summary import FaultSummary
 from planc_vocabulary.faults import POWER_CUTS
 from planc_vocabulary.io_steps import Moment, Verb
 

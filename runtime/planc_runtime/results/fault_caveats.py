@@ -10,7 +10,7 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_vocabulary.phrases import first_few
 
 if TYPE_CHECKING:
-    from planc_runtime.results.summary import FaultSummary
+    from planc_runtime.results.fault_summary import FaultSummary
 
 _MAX_LISTED = 3
 

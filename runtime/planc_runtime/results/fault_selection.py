@@ -11,8 +11,8 @@ from math import inf
 
 from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.story import StoryFault
-from planc_runtime.results.summary import FaultSummary
 from planc_vocabulary import faults as kinds
 
 _SHOWN = 3

@@ -16,9 +16,10 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.results import fault_selection
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.property_definitions import meaning
 from planc_runtime.results.story import EVIDENCE_LINES, WITHOUT_SERVICE, Story
-from planc_runtime.results.summary import ExpectationSummary, FaultSummary
+from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.result_kinds import (
     DIFFERENCES,
     FAULTS_SINCE,

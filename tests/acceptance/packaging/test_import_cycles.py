@@ -21,13 +21,15 @@ BACKWARD_IMPORTS = [
     ("planc.analysis.expression_resolver", "planc.analysis.call_resolver"),
     # A comprehension is an expression, and its loops contain expressions of every kind.
     ("planc_runtime.plan.comprehensions", "planc_runtime.plan.loop_analysis"),
-    ("planc_runtime.pytest_plugin.scenario_items", "planc_runtime.pytest_plugin.report_folders"),
-    ("planc_runtime.results.fault_caveats", "planc_runtime.results.summary"),
 ]
 """The imports that close a circle, because the grammar is recursive there."""
-SIMULATOR = "planc_runtime.backends.sim"
-"""Its objects refer to each other as those of a kernel do: a process to its loop, the loop to the
-network, and a socket to its process. Their annotations therefore form circles, but nothing else."""
+SIMULATED_OBJECTS = {
+    "planc_runtime.backends.sim.event_loop",
+    "planc_runtime.backends.sim.process",
+    "planc_runtime.backends.sim.tcp_transport",
+}
+"""These refer to each other as the objects of a kernel do: a process to its loop, the loop to its
+connections, and each connection to its process. Only annotations may name them in a circle."""
 
 
 def test_every_import_cycle_is_inside_one_package():
@@ -86,9 +88,9 @@ def circle_in(imports: dict[str, set[str]], *, without: list[tuple[str, str]]) -
 @pytest.fixture(scope="module")
 def imports() -> dict[str, set[str]]:
     found = imports_of(*OWN_PACKAGES)
-    simulator = {each for each in found if each.startswith(f"{SIMULATOR}.")}
-    for module in simulator:
-        found[module] -= imports_for_annotations(module) & simulator
+    for module, imported in found.items():
+        if imported & SIMULATED_OBJECTS:
+            imported -= imports_for_annotations(module) & SIMULATED_OBJECTS
     return found
 
 

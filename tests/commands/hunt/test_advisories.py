@@ -31,7 +31,8 @@ from planc.project.project import Project
 from planc.source.load import from_text
 from planc.syntax import parse
 from planc.vocabulary.advisories import ADVISORY_NAMES, AdvisoryKind
-from planc_runtime.results.summary import ExitSummary, FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
+from planc_runtime.results.summary import ExitSummary
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.rolled_back import FileChange, RolledBack
 

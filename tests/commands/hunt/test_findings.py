@@ -30,7 +30,7 @@ from planc.project.project import Project
 from planc.source.load import from_text
 from planc.syntax import parse
 from planc.tools.format import format_source
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.rolled_back import FileChange, RolledBack
 

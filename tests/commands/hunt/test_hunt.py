@@ -33,7 +33,8 @@ from planc.optional.hunt.trials.trial import Trial
 from planc.project.project import Project
 from planc.tools.format import format_source
 from planc_runtime.results.events import WorkloadEvent, read_events
-from planc_runtime.results.summary import FaultSummary, ScenarioSummary
+from planc_runtime.results.fault_summary import FaultSummary
+from planc_runtime.results.summary import ScenarioSummary
 
 
 def tolerated(*tested: str) -> FaultKinds:

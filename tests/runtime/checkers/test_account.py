@@ -16,8 +16,9 @@ from planc_runtime.history import History, Operation, Outcome, Result
 from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.failure_text import evidence_rows
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.story_builder import story_of
-from planc_runtime.results.summary import ExpectationSummary, FaultSummary
+from planc_runtime.results.summary import ExpectationSummary
 from support.histories import Shape, brute_force, history, op, valid_history
 
 LOST = "no-acknowledged-write-lost"

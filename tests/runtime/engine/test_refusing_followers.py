@@ -7,7 +7,7 @@ from planc_runtime.engine.evidence.refusing_followers import leader_if_followers
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
 
 NODES = [Endpoint(e, "127.0.0.1", 1, leads=lambda e=e: e == "n3") for e in ("n1", "n2", "n3")]
 

@@ -7,7 +7,8 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.results.summary import FaultSummary, ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.fault_summary import FaultSummary
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 N2, N3 = 'planc.node(store, "n2")', 'planc.node(store, "n3")'
 BETWEEN = f"planc.links_to({N2}, {N3})"

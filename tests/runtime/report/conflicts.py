@@ -10,7 +10,8 @@ from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.account.builder import with_account
 from planc_runtime.history import Operation, Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.results.summary import ExpectationSummary, FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
+from planc_runtime.results.summary import ExpectationSummary
 from support.histories import history, op
 
 LATER = 3600.0

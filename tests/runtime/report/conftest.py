@@ -11,9 +11,9 @@ import pytest
 
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.summary import (
     ExpectationSummary,
-    FaultSummary,
     NodeSummary,
     ScenarioSummary,
     ScenarioVerdict,

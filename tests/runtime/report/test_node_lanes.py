@@ -11,7 +11,8 @@ from tests.runtime.report.conftest import summary
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.fault_coverage import hits
 from planc_runtime.report.node_role_timeline import ScenarioEvents, read_events
-from planc_runtime.results.summary import FaultSummary, NodeSummary
+from planc_runtime.results.fault_summary import FaultSummary
+from planc_runtime.results.summary import NodeSummary
 
 DIED = 8.351180117904873
 """The summary has the full time. The event log rounds it to six digits, which is earlier."""

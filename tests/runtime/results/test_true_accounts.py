@@ -14,13 +14,9 @@ from planc_runtime.report.error_tables import error_tables
 from planc_runtime.report.node_role_timeline import Lane, ScenarioEvents, Segment
 from planc_runtime.results.account_rows import replica_rows
 from planc_runtime.results.failure_text import story_rows
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.story_builder import story_of
-from planc_runtime.results.summary import (
-    ExpectationSummary,
-    FaultSummary,
-    ScenarioSummary,
-    WorkloadSummary,
-)
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, WorkloadSummary
 from planc_vocabulary.phrases import CutLists, first_few
 from planc_vocabulary.result_kinds import PERIOD
 from planc_vocabulary.rolled_back import FileChange, RolledBack, describe_changes

@@ -8,7 +8,7 @@ import asyncio
 import signal
 import traceback
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, Protocol
 
 from planc_host.platform_support import ON_LOCAL
 from planc_host.program_lookup import import_advice
@@ -22,7 +22,7 @@ from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
 
 if TYPE_CHECKING:
-    from planc_runtime.backends.sim.cluster_environment import SimWorld
+    from planc_runtime.backends.sim.event_loop import SimLoop
 
 _RUNNING = NodeState.RUNNING
 
@@ -36,8 +36,20 @@ class _SimLog(LocalLog):
         return super().size() if self.writer is None or self.writer.dead else self.writer.log_size
 
 
+class NodeWorld(Protocol):
+    """What a node needs of the world that it runs in."""
+
+    loop: SimLoop
+
+    def now(self) -> float: ...
+
+    def new_incarnation(self, node: SimNode, number: int, launch: Launch) -> Incarnation: ...
+
+    def report(self, kind: str, name: str, **fields: Any) -> None: ...
+
+
 class SimNode:
-    def __init__(self, world: SimWorld, placement: Placement, host: Host) -> None:
+    def __init__(self, world: NodeWorld, placement: Placement, host: Host) -> None:
         self._world = world
         self._placement = placement
         self.log = _SimLog(placement)

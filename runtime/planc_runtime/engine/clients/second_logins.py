@@ -22,7 +22,8 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.entities import Client
-from planc_runtime.results.summary import FaultSummary, Reason
+from planc_runtime.results.fault_summary import FaultSummary
+from planc_runtime.results.summary import Reason
 from planc_vocabulary.faults import CLOCK_SHIFTS, HEALED_BY_START
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.result_kinds import ResultKind, Routine

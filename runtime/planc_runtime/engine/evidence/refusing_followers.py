@@ -15,7 +15,7 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_vocabulary.faults import DAMAGING
 
 

@@ -22,7 +22,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import OFF_ROUTE
 from planc_runtime.history.windows import CONVERGENCE
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_vocabulary.faults import FAULTS, HEALED_BY_START
 from planc_vocabulary.operation_verbs import LOCAL_READ
 

@@ -11,7 +11,7 @@ from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.reply_class import UNANSWERED
 from planc_runtime.results.fault_selection import disturbances, overlapping
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.phrases import plural
 

@@ -31,10 +31,11 @@ from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.requests import Http
 from planc_runtime.results.account_rows import without_fault
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.story import Story
 from planc_runtime.results.story_builder import period_of, story_of
-from planc_runtime.results.summary import ExpectationSummary, FaultSummary
+from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.result_kinds import NODE, OPERATION, ResultKind
 
 _LOG_LINES, _INNERMOST = 2, 3

@@ -13,7 +13,8 @@ from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Line, Log, lines_
 from planc_runtime.engine.monitor.merged_log import fault_markers
 from planc_runtime.history import Operation
 from planc_runtime.plan.excerpts import excerpt
-from planc_runtime.results.summary import ExpectationSummary, FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
+from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.phrases import some_names
 
 SHOWN = 6

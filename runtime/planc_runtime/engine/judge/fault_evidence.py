@@ -21,7 +21,7 @@ from planc_runtime.history.operation import READS
 from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_vocabulary.faults import FREEZING, HEALED_BY_START
 from planc_vocabulary.phrases import first_few
 from planc_vocabulary.result_kinds import Routine

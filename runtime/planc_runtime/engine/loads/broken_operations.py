@@ -21,7 +21,7 @@ from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.excerpts import excerpt
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.plan.value_formatting import show
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_vocabulary.additions import Added
 
 _SERVER_ERROR = re.compile(r"5\d\d\b")

@@ -28,7 +28,8 @@ from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.interfaces.reply_class import LATE, REFUSED, ReplyClass
 from planc_runtime.plan.actions import Action, Fault
 from planc_runtime.plan.upgrades import Upgrade
-from planc_runtime.results.summary import FaultSummary, ScenarioVerdict
+from planc_runtime.results.fault_summary import FaultSummary
+from planc_runtime.results.summary import ScenarioVerdict
 from planc_vocabulary.faults import DAMAGING, HEALING_FAULTS
 from planc_vocabulary.measures import ERROR_MEASURES
 from planc_vocabulary.operation_verbs import VERBS

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
 
 NAME = "log.txt"
 NODE_FOLDER = "timed-logs"

@@ -11,12 +11,12 @@ from planc_runtime.engine.record.claims import Strength
 from planc_runtime.engine.record.entries import Comparable
 from planc_runtime.engine.scenario_config import Refusal, RefusedLoad
 from planc_runtime.interfaces.exchange import Exchange
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.story import Story
 from planc_runtime.results.summary import (
     CleanUpSummary,
     ExitSummary,
-    FaultSummary,
     NodeSummary,
     OmissionSummary,
     PartSummary,

@@ -35,7 +35,7 @@ from planc_runtime.results.failure_points import (
     TrialOutcome,
     Undecided,
 )
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
 
 PASSED, FAILED = TrialResult("passed"), TrialResult("failed", (TrialViolation("expect x", "no"),))
 BUSY = TrialResult("inconclusive", doubts=(Doubt("slow", "expect x"),), is_overloaded=True)

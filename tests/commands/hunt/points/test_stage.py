@@ -39,7 +39,7 @@ from planc_runtime.results.failure_points import (
     Undecided,
 )
 from planc_runtime.results.failure_points import TrialOutcome as Outcome
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_vocabulary.result_kinds import DUPLICATED, LOST, ResultKind
 
 PASSED, FAILED = TrialResult("passed"), TrialResult("failed", (TrialViolation("expect x", "no"),))

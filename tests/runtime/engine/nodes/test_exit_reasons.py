@@ -13,7 +13,7 @@ import pytest
 from planc_runtime.engine.nodes.log_tail import TAIL, read_end
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.fault_selection import before_exit
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
 
 REASON = "the index is missing"
 GO = """package main

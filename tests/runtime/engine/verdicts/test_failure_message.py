@@ -10,9 +10,9 @@ from planc_runtime.engine.explain.failure_message import headline, render
 from planc_runtime.engine.scenario_folder import file_name
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.summary import (
     ExpectationSummary,
-    FaultSummary,
     ScenarioSummary,
     ScenarioVerdict,
     StatementSummary,

@@ -24,7 +24,8 @@ from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk
 from planc.vocabulary.advisories import AdvisoryKind
-from planc_runtime.results.summary import ExitSummary, FaultSummary
+from planc_runtime.results.fault_summary import FaultSummary
+from planc_runtime.results.summary import ExitSummary
 from planc_vocabulary.faults import DOWN_KINDS, FREEZING, PARTITIONS
 from planc_vocabulary.result_kinds import ResultKind
 

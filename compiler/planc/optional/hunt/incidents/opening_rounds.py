@@ -13,7 +13,8 @@ from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc_runtime.results.events import DecidedEvent, Event, RoundEvent
-from planc_runtime.results.summary import ExpectationSummary, FaultSummary, ScenarioSummary
+from planc_runtime.results.fault_summary import FaultSummary
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_vocabulary.faults import DOWN_KINDS
 from planc_vocabulary.result_kinds import ROUND, ResultKind
 

@@ -28,13 +28,13 @@ from planc_runtime.results.events import Event, read_events
 from planc_runtime.results.failed_starts import failed_to_start
 from planc_runtime.results.failure_points import Exploration
 from planc_runtime.results.failure_text import Row, evidence_rows
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.story_builder import story_of
 from planc_runtime.results.summary import (
     WITHIN_BUDGET,
     ExitSummary,
     ExpectationSummary,
-    FaultSummary,
     Reason,
     ScenarioSummary,
 )
