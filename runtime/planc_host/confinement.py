@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple, Self
 
+from planc_host.path_containment import is_below
 from planc_host.private_home import PrivateHome
 from planc_host.project_copy import ProjectCopy
 from planc_host.shared_temporary_folders import Claims
@@ -46,7 +47,7 @@ class Confinement(NamedTuple):
         return Claims(Path(self.store, ".planc-claims"))
 
     def is_writable(self, path: str) -> bool:
-        return any(f"{path}/".startswith(f"{each}/") for each in self.writable)
+        return any(is_below(path, each, or_same=True) for each in self.writable)
 
     def environment(self, env: Mapping[str, str]) -> dict[str, str]:
         """Return variables that lead to the private home folder and temporary folder."""

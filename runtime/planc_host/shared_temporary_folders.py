@@ -12,6 +12,7 @@ from functools import cache
 from pathlib import Path
 
 from planc_host.atomic_files import discard
+from planc_host.path_containment import is_below
 
 
 @cache
@@ -22,7 +23,7 @@ def shared_folders() -> tuple[str, ...]:
 def entry_above(path: str) -> str | None:
     """Return the entry of a shared folder that is a path, or that holds it."""
     for each in shared_folders():
-        if path.startswith(f"{each}/"):
+        if is_below(path, each):
             return f"{each}/{path[len(each) + 1 :].partition('/')[0]}"
     return None
 

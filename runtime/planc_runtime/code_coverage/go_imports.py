@@ -12,6 +12,7 @@ import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 
+from planc_host.path_containment import is_below
 from planc_runtime.code_coverage.readers.go import modules_of
 from planc_runtime.code_coverage.source_tree import SourceTree
 
@@ -49,5 +50,5 @@ def _imports(source: bytes) -> Iterator[str]:
 def _folders(tree: SourceTree, packages: Iterable[str]) -> Iterator[str]:
     for package in packages:
         for module, folders in modules_of(tree).items():
-            if f"{package}/".startswith(f"{module}/"):
+            if is_below(package, module, or_same=True):
                 yield from (f"{each}{package.removeprefix(module)}".lstrip("/") for each in folders)

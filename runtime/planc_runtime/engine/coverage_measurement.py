@@ -136,7 +136,7 @@ class CoverageMeasurement:
         tests = {module.parent, (root / self._declaration.plan.source).parent} - {root}
         recorded.purge_files([
             name for name in recorded.measured_files()
-            if name == str(module) or (_is_under(name, tests) and not _is_under(name, folders))
+            if name == str(module) or (_is_in_any(name, tests) and not _is_in_any(name, folders))
         ])  # fmt: skip
 
 
@@ -187,7 +187,7 @@ def _settings_of(tree: SourceTree) -> MeasurementSettings:
     return settings
 
 
-def _is_under(name: str, folders: Iterable[str | Path]) -> bool:
+def _is_in_any(name: str, folders: Iterable[str | Path]) -> bool:
     return any(Path(name).is_relative_to(each) for each in folders)
 
 

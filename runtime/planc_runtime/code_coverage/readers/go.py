@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterator, Mapping
 from functools import lru_cache
 from pathlib import Path
 
+from planc_host.path_containment import is_below
 from planc_runtime.code_coverage.node_folder import GO, NodeFolder
 from planc_runtime.code_coverage.readers.tools import project_file, require_tool, run_tool
 from planc_runtime.code_coverage.source_tree import SourceTree
@@ -88,7 +89,7 @@ def _project_file(name: str, node: NodeFolder, tree: SourceTree) -> str | None:
         tree.name_of(tree.root / folder / name.removeprefix(f"{module}/"))
         for module, folders in modules_of(tree).items()
         for folder in folders
-        if name.startswith(f"{module}/")
+        if is_below(name, module)
     )
     if existing := list(filter(None, files)):
         return tree.nearest(existing, node.journal.source_hints)

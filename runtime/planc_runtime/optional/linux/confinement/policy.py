@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 
 from planc_host.confinement import Confinement
+from planc_host.path_containment import is_below
 from planc_host.shared_temporary_folders import entry_above, shared_folders
 from planc_host.system_calls import landlock
 from planc_runtime.optional.linux.confinement.file_changes import Effect
@@ -36,7 +37,7 @@ class WritePolicy:
         if self._confinement.is_writable(path) or _is_bound_to_fail(effect, path):
             return True
         if (entry := entry_above(path)) is None:
-            return any(path.startswith(f"{each}/") for each in _OF_KERNEL)
+            return any(is_below(path, each) for each in _OF_KERNEL)
         if not os.path.lexists(entry):
             with suppress(OSError):
                 self._claims.add(entry)

@@ -7,6 +7,7 @@ import re
 from collections.abc import Mapping, Sequence
 from pathlib import PurePosixPath
 
+from planc_host.path_containment import is_below
 from planc_runtime.backend_support.file_reads import records_reads
 from planc_runtime.backend_support.seat import Cause, Seat
 from planc_runtime.optional.linux.sharing.accesses import Access, Use
@@ -71,7 +72,7 @@ class SharingPolicy:
         if f"{path}/".startswith(self._private) or path.startswith(_SYSTEM_SERVERS):
             return True
         if path.startswith(_KERNEL):
-            return not path.startswith((f"{_MEMORY}/", "/dev/mqueue/"))
+            return not (is_below(path, _MEMORY) or is_below(path, "/dev/mqueue"))
         return _TOOL_FILES.search(path) is not None
 
     def _is_own_temporary(self, path: str) -> bool:

@@ -77,7 +77,7 @@ def record_of(report: Report, config: Configuration, started: float, ended: floa
         found = {
             path: found[path]
             for path in read
-            if not inputs.has_changed(path, started) and not _is_below(path, config.run_values)
+            if not inputs.has_changed(path, started) and not _is_in_any(path, config.run_values)
         }
         listings = {}
     temporary = _spellings(config.places["temporary"]) if "temporary" in config.places else ()
@@ -85,12 +85,12 @@ def record_of(report: Report, config: Configuration, started: float, ended: floa
         *(path for path, was in read.items() if was or path not in report["created"]),
         *listings,
         # What it has tried to remove from this project may exist in another.
-        *(path for path in report["created"] if not _is_below(path, temporary)),
+        *(path for path in report["created"] if not _is_in_any(path, temporary)),
     ]
     context = {
         name: place
         for name, place in config.places.items()
-        if any(_is_below(path, _spellings(place)) for path in used)
+        if any(_is_in_any(path, _spellings(place)) for path in used)
     }
     if "/etc/hosts" in read:
         context["hosts"] = config.context["hosts"]
@@ -120,12 +120,12 @@ def _spellings(folder: str) -> tuple[str, ...]:
 
 def _unstable_input(read: Iterable[str], config: Configuration) -> str:
     for path in read:
-        if _is_below(path, config.run_values) or inputs.is_stream(path):
+        if _is_in_any(path, config.run_values) or inputs.is_stream(path):
             return f"reads {path}, which differs from run to run"
     return ""
 
 
-def _is_below(path: str, folders: Iterable[str]) -> bool:
+def _is_in_any(path: str, folders: Iterable[str]) -> bool:
     return any(map(PurePath(os.path.normpath(path)).is_relative_to, folders))
 
 
