@@ -13,7 +13,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc_host.atomic_files import write_atomically
+from planc_host.atomic_files import discard, write_atomically
 from planc_host.file_extents import copy_with_holes
 from planc_host.output_folders import COVERAGE
 from planc_host.private_folders import parent_of_private_folders, private_folder
