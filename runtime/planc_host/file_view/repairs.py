@@ -89,7 +89,7 @@ class Repairs:
         discard(leaving)
 
     def link(self, old: str, new: str) -> None:
-        """Stand in for a hard link across two mounts. Raises OSError as link(2) does."""
+        """Imitate a hard link across two mounts by a copy. Raises OSError as link(2) does."""
         if is_folder(old):
             raise OSError(errno.EPERM, os.strerror(errno.EPERM))
         arriving = self._spare_name(new)

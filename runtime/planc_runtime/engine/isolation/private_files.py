@@ -22,6 +22,7 @@ lazy from planc_host.file_view.foreign_owners import foreign_folders
 lazy from planc_host.system_calls import namespaces
 lazy from planc_runtime.engine.isolation.project_in_copy import ProjectInCopy
 
+_TEMPORARY = f"{SANDBOX_STORE}-tmp"
 _shown: set[tuple[str, bool]] = set()
 """The projects that have got a view, and whether that had a user namespace."""
 
@@ -39,6 +40,7 @@ def private_files(settings: Settings, project: Path) -> Iterator[PrivateFiles]:
     store = settings.directory.resolve() / SANDBOX_STORE
     with ExitStack() as stack:
         stack.callback(discard, store)
+        stack.callback(discard, settings.directory / _TEMPORARY)
         files = _view(settings, project, store) or ProjectInCopy(settings, project, store)
         stack.callback(files.close)
         yield files
@@ -91,6 +93,6 @@ class _View:
 
 def use_own_temporary_folder(scenario: Path) -> None:
     """It is beside the nodes' data, so that a file can be renamed from one into the other."""
-    folder = scenario.absolute() / f"{SANDBOX_STORE}-tmp"
+    folder = scenario.absolute() / _TEMPORARY
     folder.mkdir()
     tempfile.tempdir = os.environ["TMPDIR"] = str(folder)

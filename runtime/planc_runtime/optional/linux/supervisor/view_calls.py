@@ -44,7 +44,7 @@ class ViewCalls:
         self._names = syscall_sets.numbers(watched)
         self._synced: dict[tuple[int, int], int] = {}
         """The time of the last change before a sync, for files outside the scenario's folder."""
-        broker.stand_in = self._carry_out
+        broker.substitute = self._carry_out
 
     def _carry_out(self, call: Call) -> int | None:
         """Return the error of a call, which may be 0, or None if the kernel must execute it."""

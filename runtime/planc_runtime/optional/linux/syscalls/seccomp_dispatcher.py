@@ -32,7 +32,7 @@ class SyscallBroker:
         self._listeners: dict[int, tuple[SyscallRule, Callable[[Call], object]]] = {}
         self.gate: Callable[[Call], object] = self.dispatch
         """Receives every call first. A replacement responds to it, or passes it to `dispatch`."""
-        self.stand_in: Callable[[Call], int | None] | None = None
+        self.substitute: Callable[[Call], int | None] | None = None
         """May execute a call that is about to continue, and then returns its error or 0."""
         self._unanswered: dict[tuple[int, ...], int] = {}
         """The result of such a call that a signal has interrupted, for its repetition."""
@@ -84,7 +84,7 @@ class SyscallBroker:
 
     def respond(self, call: Call, error: int = 0) -> bool:
         """Continue a call, or fail it with `error`. Return False if the caller no longer waits."""
-        if error or (result := self._result_of_stand_in(call)) is None:
+        if error or (result := self._result_of_substitute(call)) is None:
             was_waiting = seccomp.respond(self._listener, call, error)
         elif not (was_waiting := seccomp.finish(self._listener, call, -result)):
             self._unanswered[call.thread, call.number, *call.arguments] = result
@@ -92,11 +92,11 @@ class SyscallBroker:
             self._interrupted = call.id
         return was_waiting
 
-    def _result_of_stand_in(self, call: Call) -> int | None:
-        if self.stand_in is None:
+    def _result_of_substitute(self, call: Call) -> int | None:
+        if self.substitute is None:
             return None
         earlier = self._unanswered.pop((call.thread, call.number, *call.arguments), None)
-        return self.stand_in(call) if earlier is None else earlier
+        return self.substitute(call) if earlier is None else earlier
 
     @property
     def has_answered_too_late(self) -> bool:
