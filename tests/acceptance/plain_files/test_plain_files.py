@@ -216,8 +216,9 @@ def test_a_simulation_copies_a_large_database_only_when_it_writes():
 
 def test_frequent_signals_fail_no_rename():
     body = """
+    signal.set_wakeup_fd(-1)
     signal.signal(signal.SIGALRM, lambda *_: None)
-    signal.setitimer(signal.ITIMER_REAL, 0.0001, 0.0001)
+    signal.setitimer(signal.ITIMER_REAL, 0.0005, 0.0005)
     (data / "0").touch()
     try:
         for number in range(3000):

@@ -61,7 +61,7 @@ def _with_one_seed(config: ScenarioConfig) -> Decision[Outcome]:
 
 def _with_fixed_faults(config: ScenarioConfig) -> Decision[Outcome]:
     outcome = yield from _stress_and_declared(config)
-    if is_judged(outcome.summary) and any(each.notes.needs_plain_calls for each in outcome.runs):
+    if any(each.notes.needs_plain_calls for each in outcome.runs):
         config = replace(config, repairs_view=False)
         outcome = yield from _stress_and_declared(config)
         outcome = outcome.amended(remarks=[_WITH_PLAIN_CALLS, *outcome.summary.remarks])
