@@ -78,10 +78,8 @@ def assignments(text: str, *, skips_errors: bool = False) -> list[Assignment]:
             raise BadEnvFile(line, _NOT_AN_ASSIGNMENT, _SYNTAX)
         if name and value is not None:
             written = source.partition("=")[2]
-            # Older versions of python-dotenv take a comment after an empty value for the value.
-            is_empty = written.lstrip(" \t").startswith("#") and written[0] != "#"
             is_literal = written.lstrip().startswith("'")
-            found.append(Assignment(name, "" if is_empty else value, line, is_literal))
+            found.append(Assignment(name, value, line, is_literal))
     return found
 
 
