@@ -105,7 +105,7 @@ class Inputs:
         return os.path.join(self._folders[folder], name)
 
 
-class Entry:
+class CacheEntry:
     """A cache entry, with flags that are available without decoding its value."""
 
     def __init__(self, state: str, text: str) -> None:
@@ -135,7 +135,7 @@ class Cache:
         self._checked: dict[str, bool] = {}
         """Most lines are in many entries, because plans share libraries and settings."""
 
-    def get(self, plan: str) -> Entry | None:
+    def get(self, plan: str) -> CacheEntry | None:
         """Return the entry for a plan, or None if it is missing or any input has changed."""
         if (cached := self._entries.read(_entry_name(plan), (self.compiler, plan))) is None:
             return None
@@ -143,7 +143,7 @@ class Cache:
         if not all(map(self._is_current, head.splitlines())):
             return None
         state, _, text = rest.partition("\n")
-        return Entry(state, text)
+        return CacheEntry(state, text)
 
     def _is_current(self, line: str) -> bool:
         if line not in self._checked:

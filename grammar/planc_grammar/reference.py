@@ -38,7 +38,7 @@ MARK = "<!-- `make renew` rewrites the sections that plan.lark documents. -->"
 
 
 @dataclass(slots=True)
-class Entry:
+class ReferenceEntry:
     title: str
     place: str
     prose: list[str] = field(default_factory=list)
@@ -78,7 +78,7 @@ class Entry:
 @dataclass(slots=True)
 class Page:
     name: str
-    entries: list[Entry] = field(default_factory=list)
+    entries: list[ReferenceEntry] = field(default_factory=list)
 
 
 def read_pages(grammar: str | None = None) -> list[Page]:
@@ -86,21 +86,21 @@ def read_pages(grammar: str | None = None) -> list[Page]:
     if grammar is None:
         grammar = grammar_source.grammar()
     pages: list[Page] = []
-    entry: Entry | None = None
+    entry: ReferenceEntry | None = None
     for line in grammar.splitlines():
         stripped = line.strip()
         if section := _SECTION.match(stripped):
             pages.append(Page(section[1]))
             entry = None
         elif doc := _DOC.match(stripped):
-            entry = Entry(doc[1], doc[2])
+            entry = ReferenceEntry(doc[1], doc[2])
             pages[-1].entries.append(entry)
         elif entry is not None:
             _add(entry, stripped)
     return [page for page in pages if page.entries]
 
 
-def _add(entry: Entry, line: str) -> None:
+def _add(entry: ReferenceEntry, line: str) -> None:
     if entry.rules and line.startswith("//"):
         return
     if line.startswith("//     "):
@@ -113,7 +113,7 @@ def _add(entry: Entry, line: str) -> None:
         entry.rules.append(line)
 
 
-def render(entry: Entry) -> str:
+def render(entry: ReferenceEntry) -> str:
     """Return an entry as Markdown: the rule and its example first, and then the details."""
     rule, *others = entry.paragraphs
     details = "\n\n".join(each for each in others if each not in entry.details)

@@ -1,4 +1,4 @@
-"""What a plan and planc.yaml can say about Compose files, which an optional part reads."""
+"""What a plan and planc.yaml can say about Compose files, without loading their reader."""
 
 import re
 

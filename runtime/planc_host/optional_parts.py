@@ -1,10 +1,7 @@
-"""Registry of the optional parts, which is the core's only way to reach them.
-
-The optional parts are in the folders named `optional`. They import the core freely, but the core
-imports none of them. It calls an entry of this module, and that first call imports the part.
+"""Registry of the features that are imported on their first use.
 
 The type checker cannot follow an entry, so a caller annotates the result with a type of the core.
-tests/acceptance/packaging/test_core.py compares each call with the signature of its target.
+tests/acceptance/packaging/test_registry.py compares each call with the signature of its target.
 """
 
 from __future__ import annotations
@@ -29,7 +26,7 @@ class Entry:
         return self.load()(*arguments, **keywords)
 
 
-_COMPILER, _RUNTIME = "planc.optional", "planc_runtime.optional"
+_COMPILER, _RUNTIME = "planc", "planc_runtime"
 
 VERBS = {
     verb: f"{_COMPILER}.cli.verbs.{verb}"
@@ -44,34 +41,34 @@ BACKENDS = {
 }
 
 # Programs that run with `python -m`
-DOCTOR = f"{_RUNTIME}.doctor"
-PORTABLE_DOCTOR = f"{_RUNTIME}.portable_doctor"
+DOCTOR = f"{_RUNTIME}.doctor.linux_report"
+PORTABLE_DOCTOR = f"{_RUNTIME}.doctor.portable_report"
 FIXTURE_PROCESS = f"{_COMPILER}.cli.fixture_process"
 
 # Compose
-load_stack = Entry(f"{_COMPILER}.compose.stack_loader:load_used_stack")
-declare_stack = Entry(f"{_COMPILER}.compose.stack_resolver:declare_stack")
-stack_inputs = Entry(f"{_COMPILER}.compose.stack_inputs:input_paths")
-outside_inputs = Entry(f"{_COMPILER}.compose.stack_inputs:outside_inputs")
-with_stacks = Entry(f"{_RUNTIME}.compose.compose_stacks:with_stacks")
+load_stack = Entry(f"{_COMPILER}.analysis.compose.stack_loader:load_used_stack")
+declare_stack = Entry(f"{_COMPILER}.analysis.compose.stack_resolver:declare_stack")
+stack_inputs = Entry(f"{_COMPILER}.analysis.compose.stack_inputs:input_paths")
+outside_inputs = Entry(f"{_COMPILER}.analysis.compose.stack_inputs:outside_inputs")
+with_stacks = Entry(f"{_RUNTIME}.engine.compose.compose_stacks:with_stacks")
 
 # gRPC. Its transport has a row in `planc_vocabulary.protocols`, like that of every protocol.
-grpc_descriptors = Entry(f"{_COMPILER}.grpc.call_checks:checked_descriptors")
-is_grpc_stream = Entry(f"{_COMPILER}.grpc.embedding:is_streaming")
+grpc_descriptors = Entry(f"{_COMPILER}.analysis.protobuf.call_checks:checked_descriptors")
+is_grpc_stream = Entry(f"{_COMPILER}.analysis.protobuf.embedding:is_streaming")
 
 # Searches and negative controls
-explore_together = Entry(f"{_RUNTIME}.overlaps.wiring:explore_together")
-trial_strategy = Entry(f"{_RUNTIME}.points.trial_strategy:trial_strategy")
-hunt_interpreter = Entry(f"{_RUNTIME}.points.wiring:interpreter_variant")
+explore_together = Entry(f"{_RUNTIME}.races.wiring:explore_together")
+trial_strategy = Entry(f"{_RUNTIME}.hunt.trial_strategy:trial_strategy")
+hunt_interpreter = Entry(f"{_RUNTIME}.hunt.wiring:interpreter_variant")
 shrink = Entry(f"{_COMPILER}.hunt.failed_run_shrinking:shrink_failures")
-control_strategy = Entry(f"{_RUNTIME}.controls.wiring:control_strategy")
+control_strategy = Entry(f"{_RUNTIME}.mutate.wiring:control_strategy")
 
 # Test commands as loads
 open_suite = Entry(f"{_RUNTIME}.suites.factory:open_suite")
 suite_recovery = Entry(f"{_RUNTIME}.suites.recovery:SuiteRecovery")
 
 # Clusters that stay up
-hold = Entry(f"{_RUNTIME}.hold.wiring:build_hold")
+hold = Entry(f"{_RUNTIME}.live.wiring:build_hold")
 holding_executor = Entry(f"{_COMPILER}.cli.cluster_console:holding_executor")
 require_live_backend = Entry(f"{_COMPILER}.live.up_session:require_backend")
 report_live_coverage = Entry(f"{_COMPILER}.live.coverage_report:report_coverage")
@@ -81,11 +78,11 @@ engine_place = Entry(f"{_COMPILER}.cli.engine_place:engine_place")
 kubernetes_target = Entry(f"{_COMPILER}.cli.kubernetes_target:target_of")
 kubernetes_dry_run = Entry(f"{_COMPILER}.cli.kubernetes_target:dry_run")
 runner_pod = Entry(f"{_COMPILER}.cli.kubernetes_target:pod_for")
-dask_executor = Entry(f"{_COMPILER}.dask.dask_executor:DaskExecutor")
+dask_executor = Entry(f"{_COMPILER}.execution.remote.dask.dask_executor:DaskExecutor")
 
 # Loads, workers and builds on real backends
-drive_in_processes = Entry(f"{_RUNTIME}.process_pool:drive_in_processes")
-namespace_hosts = Entry(f"{_RUNTIME}.namespace_hosts:NamespaceHosts")
+drive_in_processes = Entry(f"{_RUNTIME}.engine.loads.process_pool:drive_in_processes")
+namespace_hosts = Entry(f"{_RUNTIME}.engine.usercode.namespace_hosts:NamespaceHosts")
 guard_python_process = Entry(f"{_RUNTIME}.backends.external.audit_filter:guard_python_process")
 loss_in_restart = Entry(f"{_RUNTIME}.databases.server_memory:loss_in_restart")
 inspect_program = Entry(f"{_RUNTIME}.linux.coverage_snapshot.program_inspection:inspect_file")

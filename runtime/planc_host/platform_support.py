@@ -1,7 +1,7 @@
 """What this host's operating system can do: the backends that it runs, and the way to the others.
 
 Code that needs to know the system asks this module. The calls that differ between systems are in
-`system_calls`, and those that only Linux has are in `planc_runtime.optional.linux`.
+`system_calls`, and those that only Linux has are in `planc_runtime.linux`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The environment variables with which an optional part marks the processes that it starts."""
+"""The environment variables with which planc marks the processes that it starts."""
 
 GUARD_VARIABLE = "PLANC_GUARD"
 """Tells a Python process the allowed hosts, and the file in which it records refusals."""

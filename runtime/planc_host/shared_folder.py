@@ -1,6 +1,6 @@
 """The folder in which processes that run scenarios at once keep what they learn about each plan.
 
-It also holds their seats, and the `TMPDIR` of each run.
+It also holds their tenancies, and the `TMPDIR` of each run.
 """
 
 from __future__ import annotations

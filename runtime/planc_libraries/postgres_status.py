@@ -9,7 +9,7 @@ import psycopg
 
 from planc_libraries.sql_probe import probe
 from planc_runtime.clients.credentials import of_launch
-from planc_runtime.clients.driver_addresses import pinned
+from planc_runtime.clients.sql.driver_addresses import pinned
 from planc_vocabulary.products import POSTGRES
 
 # The column for ICU's locale is absent before PostgreSQL 15, and has another name from 17.

@@ -9,7 +9,7 @@ from typing import Any
 
 from planc_runtime.clients.credentials import logins_to, of_product
 from planc_runtime.interfaces.exact_json import json_text, parse_json
-from planc_runtime.plan.patterns import python_pattern
+from planc_runtime.plan.values.patterns import python_pattern
 from planc_vocabulary.products import Product
 
 Query = Mapping[str, Any]

@@ -9,7 +9,7 @@ from typing import Any
 
 from planc_libraries.redis_connection import Connection, ErrorReply
 from planc_runtime.clients.credentials import of_product
-from planc_runtime.clients.redis_errors import had_no_effect
+from planc_runtime.clients.redis.errors import had_no_effect
 from planc_vocabulary.products import REDIS
 
 WAIT_MS = 300

@@ -8,8 +8,8 @@ from contextlib import asynccontextmanager
 from typing import Any
 
 from planc_runtime.clients.credentials import of_launch
-from planc_runtime.clients.redis import NO_PASSWORD
-from planc_runtime.clients.redis_protocol import ReplyParser, encode_command
+from planc_runtime.clients.redis.protocol import ReplyParser, encode_command
+from planc_runtime.clients.redis.transport import NO_PASSWORD
 from planc_vocabulary.products import REDIS
 
 

@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import Any, NamedTuple
 
 from planc_libraries.record_queries import Query, RecordReader, decoded, logins_for
-from planc_runtime.clients.redis_protocol import ErrorString, ReplyParser, encode_command
+from planc_runtime.clients.redis.protocol import ErrorString, ReplyParser, encode_command
 from planc_vocabulary.products import REDIS
 
 _TIMEOUT, _BATCH = 10.0, 1000

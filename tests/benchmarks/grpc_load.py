@@ -23,9 +23,9 @@ from load import CONNECTIONS, HOST, Speed, by_planc, run
 sys.path.insert(0, str(Path(__file__).parents[1]))
 
 import planc_runtime.api as planc
-from planc.optional.grpc.embedding import embed
-from planc_formats.optional.grpc.schema import find_method
-from planc_runtime.plan.entities import Operation
+from planc.analysis.protobuf.embedding import embed
+from planc_formats.grpc.schema import find_method
+from planc_runtime.plan.declarations.entities import Operation
 from support.grpc_servers import build_go_server, go_server, probe_proto
 
 SCRIPT = """

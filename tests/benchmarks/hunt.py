@@ -20,12 +20,12 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from planc.optional.hunt.findings.finding_store import FindingStore
-from planc.optional.hunt.scenarios.base_scenario import BaseScenario
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.scenarios.parameter_variation import parse_ranges
-from planc.optional.hunt.search import Search
-from planc.optional.hunt.trials.trial_executor import LocalTrialExecutor, local_executor
+from planc.hunt.findings.finding_store import FindingStore
+from planc.hunt.scenarios.base_scenario import BaseScenario
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.scenarios.parameter_variation import parse_ranges
+from planc.hunt.search import Search
+from planc.hunt.trials.trial_executor import LocalTrialExecutor, local_executor
 from planc.project.project import Project, write_modules
 
 HERE = Path(__file__).absolute().parent

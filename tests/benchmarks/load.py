@@ -40,8 +40,8 @@ from planc_runtime.engine.loads.load_spec_builder import _operation_shape as sha
 from planc_runtime.history.history import History
 from planc_runtime.history.operation_kinds import whole_flows
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.entities import Operation
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Operation
+from planc_runtime.plan.values.scope import Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, LoadStats, Ramp, drive
 from planc_vocabulary.form_bodies import MEDIA_TYPES
 

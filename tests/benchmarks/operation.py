@@ -22,11 +22,12 @@ from typing import Any, ClassVar
 
 from load import CONNECTIONS, HTTP, REDIS
 
-from planc_runtime.clients import ClientSpec, Endpoint, connect, tcp_connection
+from planc_runtime.clients import ClientSpec, Endpoint, connect
+from planc_runtime.clients.tcp import connection as tcp_connection
 from planc_runtime.engine.clients.factory import _operation as bound
 from planc_runtime.history.history import History
-from planc_runtime.plan.entities import Operation
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Operation
+from planc_runtime.plan.values.scope import Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
 
 HEAD = b"HTTP/1.1 200 OK\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: %d\r\n\r\n%b"

@@ -155,7 +155,7 @@ def measure(module: str, test: str, sampled: bool) -> dict[str, Any]:
 
 def serve() -> None:
     """Answer each line of standard input, a scenario's, with a measurement."""
-    from planc_runtime import forkserver
+    from planc_runtime.forkserver import server as forkserver
 
     if hasattr(forkserver, "prepare"):
         forkserver.prepare()

@@ -24,7 +24,7 @@ from pathlib import Path
 
 from scenarios import ROOT, SCENARIOS, Side, import_path
 
-from planc_runtime.optional.linux.process import procfs
+from planc_runtime.linux.process import procfs
 
 RAFT = [name for name in SCENARIOS if name.startswith("Raft")]
 ROUNDS = 3

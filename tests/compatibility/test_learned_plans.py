@@ -24,9 +24,9 @@ from pathlib import Path
 import pytest
 
 from planc.cli.main import main
-from planc.optional.init.printing.merging.plan_index import PlanIndex
-from planc.optional.init.printing.merging.plan_items import Author
-from planc.optional.init.printing.plan_files import PlanFiles
+from planc.init.printing.merging.plan_index import PlanIndex
+from planc.init.printing.merging.plan_items import Author
+from planc.init.printing.plan_files import PlanFiles
 from planc.project.host_capabilities import HostCapabilities
 from support import launch
 

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from planc.optional.init.printing.merging.checksums import Checksums
+from planc.init.printing.merging.checksums import Checksums
 from planc_runtime.results.carried_results import read_carried
 from planc_runtime.results.events import read_events
 from planc_runtime.results.failure_order import in_order_seen

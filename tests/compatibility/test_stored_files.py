@@ -11,13 +11,13 @@ from pathlib import Path
 import pytest
 
 from planc.execution.impact.line_coverage_store import load_measurements
-from planc.optional.hunt.corpus import Corpus
-from planc.optional.init.printing.merging.checksums import Checksums
+from planc.hunt.corpus import Corpus
+from planc.init.printing.merging.checksums import Checksums
 from planc_formats.migrations import upgrade_trends
 from planc_host.written_files.signatures import was_added_to_scenario
-from planc_runtime import recheck
 from planc_runtime.engine.evidence.baseline_store import BaselineStore
 from planc_runtime.history.loader import read_histories
+from planc_runtime.recheck import command as recheck
 from planc_runtime.report.trend_store import SCHEMA
 from planc_runtime.results.events import FaultEvent, read_events
 from planc_runtime.results.json_record import read_record

@@ -11,7 +11,7 @@ from planc_runtime.engine.record.entries import BaselineRuns
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
-from planc_runtime.recheck import CannotRun, read
+from planc_runtime.recheck.command import CannotRun, read
 from planc_runtime.report import trend_store
 from planc_runtime.report.results_reader import read_scenario
 from planc_runtime.results.summary import ScenarioSummary

@@ -6,7 +6,7 @@ import pytest
 
 from planc_host.shared_folder import SharedFolder, new_shared_folder
 from planc_runtime import api
-from planc_runtime.backend_support.seat import Seat
+from planc_runtime.backend_support.tenancy import Tenancy
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.pytest_plugin.shared_host import _GuardedRun
@@ -23,10 +23,10 @@ class WritesOnce(_GuardedRun):
         super().__init__(declaration, {}, Options("local", reports=reports), Test(node), shared)
         self.node, self.files = node, [file]
 
-    def _run(self, seat):
+    def _run(self, tenancy):
         if self.files:
             file = self.files.pop()
-            Seat(seat).ask_for_host(f"{self.node} writes {file}", file=file)
+            Tenancy(tenancy).ask_for_host(f"{self.node} writes {file}", file=file)
         summary = ScenarioSummary(plan="", source="", title="", test="", verdict="passed")
         self.folder.mkdir(parents=True, exist_ok=True)
         summary.write(self.folder)
@@ -40,7 +40,7 @@ def test_only_the_same_file_explains_it(file, verdict, tmp_path):
     with new_shared_folder(2) as path:
         shared = SharedFolder(path)
         WritesOnce("n1", "cache", tmp_path, shared).execute(tmp_path, exclusive=False)
-        assert Seat.take(path, "neighbour")
+        assert Tenancy.take(path, "neighbour")
         summary = WritesOnce("n2", file, tmp_path, shared).execute(tmp_path, exclusive=False)
     assert (summary.verdict, len(summary.discarded_runs)) == (verdict, 1)
 

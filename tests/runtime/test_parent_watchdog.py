@@ -30,7 +30,7 @@ def test_is_busy():
 """
 DEAF = """
 import signal, sys
-from planc_runtime import parent_watchdog
+from planc_runtime.pytest_plugin import parent_watchdog
 signal.signal(signal.SIGINT, signal.SIG_IGN)
 parent_watchdog.start_watchdog(int(sys.argv[1]), grace_period=0.0).join()
 """
@@ -43,7 +43,15 @@ def pipe() -> tuple[int, int]:
 
 def test_the_run_is_interrupted_and_cleans_up(tmp_path: Path, pipe: tuple[int, int]) -> None:
     (tmp_path / "test_waiting.py").write_text(WAITING)
-    command = [sys.executable, "-m", "pytest", "-q", "-p", "planc_runtime.parent_watchdog", "-s"]
+    command = [
+        sys.executable,
+        "-m",
+        "pytest",
+        "-q",
+        "-p",
+        "planc_runtime.pytest_plugin.parent_watchdog",
+        "-s",
+    ]
     reading, writing = pipe
     run = subprocess.Popen(
         [*command, f"--planc-lifeline={reading}"],
@@ -69,14 +77,29 @@ def test_a_run_that_ignores_the_interrupt_is_killed(pipe: tuple[int, int]) -> No
 
 def test_without_a_descriptor_nothing_happens(tmp_path: Path) -> None:
     (tmp_path / "test_fine.py").write_text("def test_fine(): pass\n")
-    command = [sys.executable, "-m", "pytest", "-q", "-p", "planc_runtime.parent_watchdog"]
+    command = [
+        sys.executable,
+        "-m",
+        "pytest",
+        "-q",
+        "-p",
+        "planc_runtime.pytest_plugin.parent_watchdog",
+    ]
     assert subprocess.run(command, cwd=tmp_path, capture_output=True, check=False).returncode == 0
 
 
 @pytest.mark.only_on("Linux")
 def test_a_run_that_holds_the_gil_is_ended(tmp_path: Path, pipe: tuple[int, int]) -> None:
     (tmp_path / "test_busy.py").write_text(BUSY)
-    command = [sys.executable, "-m", "pytest", "-q", "-p", "planc_runtime.parent_watchdog", "-s"]
+    command = [
+        sys.executable,
+        "-m",
+        "pytest",
+        "-q",
+        "-p",
+        "planc_runtime.pytest_plugin.parent_watchdog",
+        "-s",
+    ]
     reading, writing = pipe
     run = subprocess.Popen(
         [*command, f"--planc-lifeline={reading}"],

@@ -9,7 +9,7 @@ import pytest
 
 from planc_runtime.checkers import HISTORY_CHECKS
 from planc_runtime.history import History, Operation, Outcome
-from planc_runtime.recheck import main
+from planc_runtime.recheck.command import main
 
 
 def operation(index: int, f: str, args: tuple[object, ...], at: float, value: object = None):

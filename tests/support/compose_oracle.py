@@ -13,8 +13,8 @@ from typing import Any
 
 import pytest
 
-from planc_formats.optional.compose.loader import Selection, load_stack
-from planc_formats.optional.compose.settings import RESOURCES, SERVICE, ListOf, MapOf, Record
+from planc_formats.compose.loader import Selection, load_stack
+from planc_formats.compose.settings import RESOURCES, SERVICE, ListOf, MapOf, Record
 from planc_runtime.engine.nodes.program_lookup import REQUIRE_SYSTEMS
 from planc_vocabulary.compose_files import HOST_ACCESSES
 

@@ -14,13 +14,13 @@ from typing import Any
 
 import pytest
 
+from planc_runtime.backends.docker import engine_probe
+from planc_runtime.backends.docker.cluster_environment import DockerWorld
+from planc_runtime.backends.docker.node import DockerNode
 from planc_runtime.engine.nodes.program_lookup import REQUIRE_SYSTEMS
 from planc_runtime.interfaces.container import Container
 from planc_runtime.interfaces.images import ProjectRun
 from planc_runtime.interfaces.node import Launch, NodeInfo, StopPolicy
-from planc_runtime.optional.backends.docker import engine_probe
-from planc_runtime.optional.backends.docker.cluster_environment import DockerWorld
-from planc_runtime.optional.backends.docker.node import DockerNode
 from support.base_image import import_image
 
 _examined = functools.cache(engine_probe.probe)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from planc_grammar.reference import Entry
+from planc_grammar.reference import ReferenceEntry
 from support.lint_preamble import HEAD, LIBRARY
 
 CONTEXTS = {
@@ -19,7 +19,7 @@ CATALOGUE = ("con-linear", "con-failover", "con-partition")
 FILES = {"kv.plan": LIBRARY}
 
 
-def plan_of_entry(entry: Entry) -> str:
+def plan_of_entry(entry: ReferenceEntry) -> str:
     """Return the example of an entry as a complete file."""
     lines = entry.example
     if entry.place == "expression":

@@ -17,9 +17,9 @@ from typing import Any
 
 from aiohttp import web
 
-from planc_runtime.optional.kubernetes.client import Client
-from planc_runtime.optional.kubernetes.credentials import Credentials
-from planc_runtime.optional.kubernetes.resources import Resource
+from planc_runtime.kubernetes_api.client import Client
+from planc_runtime.kubernetes_api.credentials import Credentials
+from planc_runtime.kubernetes_api.resources import Resource
 
 NAMESPACE = "tests"
 Handler = Callable[[web.Request], Awaitable[web.StreamResponse | None]]

@@ -15,7 +15,7 @@ from typing import Any
 import grpc
 from google.protobuf import descriptor_pb2, json_format, message_factory, wrappers_pb2
 
-from planc.optional.grpc import loader
+from planc.analysis.protobuf import loader
 
 SOURCE = Path(__file__).parents[1] / "runtime/grpc_clients/server"
 CODES = {code.value[0]: code for code in grpc.StatusCode}

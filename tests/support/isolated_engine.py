@@ -22,8 +22,8 @@ from pathlib import Path
 if __name__ == "__main__":
     sys.path[0] = str(Path(__file__).parents[1])
 
-from planc.optional.runner_image import on_engine
-from planc.optional.runner_image.contents import contents
+from planc.execution.remote.runner_image import on_engine
+from planc.execution.remote.runner_image.contents import contents
 from support import emulation
 from support.base_image import PATH, import_image
 

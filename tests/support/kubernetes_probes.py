@@ -10,12 +10,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.backends.kubernetes.faults import PodFaults
+from planc_runtime.backends.kubernetes.pod_tracker import PodGroup, PodTracker
 from planc_runtime.interfaces.backend import HOST, FaultHandle
 from planc_runtime.interfaces.node import Placement
-from planc_runtime.optional.backends.kubernetes.faults import PodFaults
-from planc_runtime.optional.backends.kubernetes.pod_tracker import PodGroup, PodTracker
-from planc_runtime.optional.kubernetes.client import Client
-from planc_runtime.optional.kubernetes.settings import RunSettings
+from planc_runtime.kubernetes_api.client import Client
+from planc_runtime.kubernetes_api.settings import RunSettings
 from support.kubernetes import CONTEXT, PYTHON_IMAGE, SCRIPT, KubernetesCluster
 
 PORT, OTHER_PORT, SERVICE_PORT = 7101, 7102, 80

@@ -25,7 +25,7 @@ def load_runner_image(cluster: KubernetesCluster, folder: Path) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Outcome:
+class CommandOutcome:
     status: int
     output: str
     reports: Path
@@ -44,7 +44,7 @@ class Outcome:
 
 def run_planc(
     cluster: KubernetesCluster, image: str, namespace: str, project: Path, *arguments: str
-) -> Outcome:
+) -> CommandOutcome:
     """Run a verb of planc in a project, on the test cluster."""
     target = ("--on=kubernetes", "--context", CONTEXT, "--namespace", namespace, "--image", image)
     ended = subprocess.run(
@@ -55,4 +55,4 @@ def run_planc(
         timeout=1500,
         check=False,
     )
-    return Outcome(ended.returncode, ended.stdout + ended.stderr, project / "reports")
+    return CommandOutcome(ended.returncode, ended.stdout + ended.stderr, project / "reports")

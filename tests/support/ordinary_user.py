@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.optional.backends.docker import engine_probe
+from planc_runtime.backends.docker import engine_probe
 from support.docker import require_engine
 
 _ID = 54321

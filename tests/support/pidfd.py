@@ -3,6 +3,6 @@
 
 def pidfd_open(pid: int) -> int:
     """Like `os.pidfd_open`, which conda's Python lacks."""
-    from planc_runtime.optional.linux.process.libc import watch_process
+    from planc_runtime.linux.process.libc import watch_process
 
     return watch_process(pid)

@@ -20,7 +20,7 @@ _FOLDERS = {
         *_EVERYWHERE,
         *("commands/cli", "commands/hunt", "commands/mutate"),
         *("execution/gates", "execution/impact", "execution/runner"),
-        *("runtime/controls", "runtime/external"),
+        *("runtime/external", "runtime/mutate", "runtime/races"),
         *("runtime/backends/sim", "runtime/clients", "runtime/engine", "runtime/faults"),
         *("runtime/pytest_plugin", "runtime/report", "runtime/workloads"),
     ),

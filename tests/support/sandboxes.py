@@ -15,7 +15,7 @@ ORDINARY_USER = 54321
 @pytest.fixture
 def folder():
     """A folder that any user can reach, unlike `tmp_path`, on a host that has the sandbox."""
-    from planc_runtime.optional.linux.detection import network_mode
+    from planc_runtime.linux.detection import network_mode
 
     if reason := network_mode.select().missing.get(network_mode.FILE_VIEW):
         pytest.skip(reason)

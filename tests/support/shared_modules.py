@@ -22,5 +22,5 @@ def share_with_nodes() -> None:
     of_tests = {name.partition(".")[0] for name in list(sys.modules) if ".test_" in name}
     for name in ("package_sharing_policy", "module_isolation"):
         # A session that has not loaded the simulator is small, or its platform has no simulator.
-        if module := sys.modules.get(f"planc_runtime.backends.sim.{name}"):
+        if module := sys.modules.get(f"planc_runtime.backends.sim.processes.{name}"):
             module.ALWAYS_SHARED |= _TOOLS | of_tests

@@ -5,14 +5,14 @@ from copy import deepcopy
 from types import SimpleNamespace
 from unittest.mock import Mock
 
+from planc_runtime.databases.contents import TableRows
 from planc_runtime.interfaces.sql_statements import SqlStatement
-from planc_runtime.optional.databases.contents import TableRows
-from planc_runtime.optional.overlaps.changes import Aspect, Place
-from planc_runtime.optional.overlaps.job_finder import JobFinder
-from planc_runtime.optional.overlaps.ledger import Ledger
-from planc_runtime.optional.overlaps.observer import Observer
-from planc_runtime.optional.overlaps.relevance import Relevance
-from planc_runtime.optional.overlaps.stages import Entry, Stage
+from planc_runtime.races.changes import Aspect, Place
+from planc_runtime.races.job_finder import JobFinder
+from planc_runtime.races.ledger import Ledger
+from planc_runtime.races.observer import Observer
+from planc_runtime.races.relevance import Relevance
+from planc_runtime.races.stages import Stage, StudiedCall
 from planc_vocabulary.sql_errors import Dialect
 
 FIRST_TABLES = {
@@ -97,7 +97,7 @@ class Service:
         async def order(*_):
             return await self.order(job, delay)
 
-        entry, stage = Entry(0, None, Mock(), None, 0, 0), await order()
+        entry, stage = StudiedCall(0, None, Mock(), None, 0, 0), await order()
         entry.call.name = "shop.order"
         recording = await self.ledger.after_response(stage.contents, stage.sent)
         await self.job_finder.follow(entry, recording)

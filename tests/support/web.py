@@ -15,8 +15,8 @@ import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, connect
 from planc_runtime.engine.clients.factory import _operation
 from planc_runtime.engine.clients.flow_binding import with_flows
-from planc_runtime.plan.entities import Operation
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Operation
+from planc_runtime.plan.values.scope import Scope
 
 
 def client_spec(over: str, *operations: Operation, **settings: Any) -> ClientSpec:

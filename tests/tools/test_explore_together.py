@@ -9,7 +9,7 @@ import pytest
 from tests.commands.cli.conftest import Planc, planc, project
 from tests.tools.diff.test_weaker_edits import verdicts
 
-from planc.optional.live.statement_compiler import CompileError, PlanSnapshot
+from planc.live.statement_compiler import CompileError, PlanSnapshot
 from planc.tools.diff import Verdict
 
 __all__ = ["planc", "project"]

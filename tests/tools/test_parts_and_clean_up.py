@@ -6,11 +6,11 @@ from pathlib import Path
 import pytest
 
 from planc.cli.main import main
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.trials.trial import Trial
-from planc.optional.lsp import project_index, rename_symbol
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.trials.trial import Trial
 from planc.project.project import Project
+from planc.tools.lsp import project_index, rename_symbol
 
 from .test_nested_statements import HEAD, LOAD, folder, write  # noqa: F401
 

@@ -8,19 +8,19 @@ import pytest
 
 from planc.cache import Inputs
 from planc.cli.main import main
-from planc.optional.hunt.findings.finding_text import ScenarioPlan, can_join, fit_beside
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.scenarios.parameter_variation import resize_cluster, scale_workloads
-from planc.optional.hunt.trials.trial import Trial
-from planc.optional.live.statement_compiler import PlanSnapshot
-from planc.optional.lsp import navigation, project_index, rename_symbol
-from planc.optional.lsp.completion import complete
-from planc.optional.lsp.positions import Encoding, PositionMap
+from planc.hunt.findings.finding_text import ScenarioPlan, can_join, fit_beside
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.scenarios.parameter_variation import resize_cluster, scale_workloads
+from planc.hunt.trials.trial import Trial
+from planc.live.statement_compiler import PlanSnapshot
 from planc.pipeline.build import Build
 from planc.project.project import Project
 from planc.tools.diff.compare import compare
-from planc.tools.diff.revision_snapshot import Snapshot
+from planc.tools.diff.revisions.revision_snapshot import Snapshot
+from planc.tools.lsp import navigation, project_index, rename_symbol
+from planc.tools.lsp.completion import complete
+from planc.tools.lsp.positions import Encoding, PositionMap
 from support import launch
 
 

@@ -12,7 +12,7 @@ from time import thread_time
 from planc.advice.fidelity import keeps_meaning
 from planc.advice.follow_on_errors import without_follow_on_errors
 from planc.advice.forms import related_forms
-from planc.advice.trial import Outcome, OutOfTrials, Trials
+from planc.advice.trial import CheckedText, OutOfTrials, Trials
 from planc.advice.unbraced_blocks import closing_brace, next_declaration
 from planc.analysis import Analyzer
 from planc.diagnostics import Diagnostic, Edit, Severity
@@ -67,7 +67,7 @@ def advise(
 class _Repair:
     text: str
     """The new text of the line."""
-    outcome: Outcome
+    outcome: CheckedText
 
 
 class _FileAdviser:
@@ -83,7 +83,7 @@ class _FileAdviser:
     def advise(self) -> list[Diagnostic]:
         advised: list[tuple[Line, list[Diagnostic], _Repair | None]] = []
         errors = [each for each in self.found if each.severity is Severity.ERROR]
-        latest: Outcome | None = None
+        latest: CheckedText | None = None
         stray_until = 0
         for _, group in groupby(errors, lambda each: each.span.line):
             own = list(group)
@@ -112,7 +112,7 @@ class _FileAdviser:
             for each in chosen
         ]
 
-    def _is_follow_on(self, line: Line, latest: Outcome | None) -> bool:
+    def _is_follow_on(self, line: Line, latest: CheckedText | None) -> bool:
         """Return whether the fixes of other lines have removed the errors of this one."""
         return latest is not None and not self._errors_at(line, line.text, latest)
 
@@ -151,7 +151,7 @@ class _FileAdviser:
         earlier = (each for each in self.accepted if each.span.start < offset)
         return offset + sum(len(e.replacement) - (e.span.end - e.span.start) for e in earlier)
 
-    def _errors_at(self, line: Line, text: str, outcome: Outcome) -> list[Diagnostic]:
+    def _errors_at(self, line: Line, text: str, outcome: CheckedText) -> list[Diagnostic]:
         start = self._moved(line.start)
         first = outcome.text.rfind("\n", 0, start) + 1
         last = outcome.text.find("\n", start + len(text))

@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import Iterable
 
 from planc.analysis import Project
-from planc.analysis.project_loader import SourceTree
+from planc.analysis.loading.project_loader import SourceTree
 from planc.diagnostics import Diagnostic, Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n

@@ -23,7 +23,7 @@ class OutOfTrials(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Outcome:
+class CheckedText:
     text: str
     errors: list[Diagnostic]
     """The errors in the edited file."""
@@ -45,7 +45,7 @@ class Trials:
         if self.budget < 0 or thread_time() + self._last_duration > self._deadline:
             raise OutOfTrials
 
-    def run(self, edits: Sequence[Edit]) -> Outcome:
+    def run(self, edits: Sequence[Edit]) -> CheckedText:
         text, path = apply(self.source.text, edits), self.source.path
         self.budget -= max(len(text), _MIN_COST)
         self.require_budget()
@@ -61,6 +61,6 @@ class Trials:
         Analyzer(trial).plan(path)
         found = trial.problems.all()
         self._last_duration = thread_time() - began
-        return Outcome(
+        return CheckedText(
             text, [e for e in found if e.severity is Severity.ERROR and e.span.path == path]
         )

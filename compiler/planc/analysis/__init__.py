@@ -11,6 +11,6 @@ version, which works because a run finds clusters by name.
 """
 
 from planc.analysis.analyzer import Analyzer
-from planc.analysis.project_loader import Project
+from planc.analysis.loading.project_loader import Project
 
 __all__ = ["Analyzer", "Project"]

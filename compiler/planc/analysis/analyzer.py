@@ -12,26 +12,37 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from planc import model as m
-from planc.analysis import constant_folding
 from planc.analysis.allowance_checks import check_allowances
-from planc.analysis.changing_values import (
+from planc.analysis.clients.client_resolver import client
+from planc.analysis.clients.sql_interleaving_resolver import schedule
+from planc.analysis.clients.state_machine_resolver import machine
+from planc.analysis.expressions import constant_folding
+from planc.analysis.expressions.changing_values import (
     check_early_value,
     repeated_parameters,
     watched_parameters,
 )
-from planc.analysis.client_resolver import client
-from planc.analysis.cluster_resolver import cluster
-from planc.analysis.expression_resolver import ExpressionResolver
-from planc.analysis.idle_workers import check_unused_clusters
-from planc.analysis.implied_declarations import imply_clusters, imply_workloads, place_workloads
-from planc.analysis.mock_resolver import mock
+from planc.analysis.expressions.expression_resolver import ExpressionResolver
+from planc.analysis.loading.project_loader import Project, SourceTree
+from planc.analysis.loading.python_module_checks import PythonModules
+from planc.analysis.loading.used_stack import report_different_options
+from planc.analysis.names.implied_declarations import (
+    imply_clusters,
+    imply_workloads,
+    place_workloads,
+)
+from planc.analysis.names.scenario_dependencies import (
+    bare_nodes,
+    dependencies_of,
+    mentioned_clusters,
+)
+from planc.analysis.names.scope import Local, Scope
+from planc.analysis.names.symbol_tables import OWN_NODES_HELP, Declared, FileSymbols, Symbol
 from planc.analysis.preflight import check_declarations, check_plan
 from planc.analysis.preflight.early_lines import check_early_lines
 from planc.analysis.preflight.serial_rounds import check_serial_rounds
-from planc.analysis.project_loader import Project, SourceTree
-from planc.analysis.python_module_checks import PythonModules
-from planc.analysis.scenario_dependencies import bare_nodes, dependencies_of, mentioned_clusters
-from planc.analysis.scenario_resolver import (
+from planc.analysis.scenarios.idle_workers import check_unused_clusters
+from planc.analysis.scenarios.scenario_resolver import (
     is_in_source,
     resolve_suppressions,
     scenario,
@@ -41,16 +52,13 @@ from planc.analysis.scenario_resolver import (
     stress,
     title_text,
 )
-from planc.analysis.scope import Local, Scope
-from planc.analysis.service_resolver import service
+from planc.analysis.services.cluster_resolver import cluster
+from planc.analysis.services.mock_resolver import mock
+from planc.analysis.services.service_resolver import service
 from planc.analysis.settings_reader import SettingsBlock
-from planc.analysis.sql_interleaving_resolver import schedule
-from planc.analysis.state_machine_resolver import machine
-from planc.analysis.statement_placement_rules import shared_context
-from planc.analysis.statement_resolver import StatementResolver
-from planc.analysis.symbol_tables import OWN_NODES_HELP, Declared, FileSymbols, Symbol
-from planc.analysis.used_stack import report_different_options
-from planc.analysis.workload_resolver import workload
+from planc.analysis.statements.statement_placement_rules import shared_context
+from planc.analysis.statements.statement_resolver import StatementResolver
+from planc.analysis.workloads.workload_resolver import workload
 from planc.diagnostics import Severity
 from planc.model.blocks import places_of
 from planc.source.span import Span
@@ -158,7 +166,7 @@ class Analyzer:
             optional_parts.declare_stack(self.resolver.names, file_symbols, stack)
         imply_clusters(file_symbols, file.tree, self.registry)
         if extensions:
-            from planc.analysis.extension_resolver import declare_extension
+            from planc.analysis.services.extension_resolver import declare_extension
 
             for extension in extensions:
                 declare_extension(self.resolver, file_symbols, extension)

@@ -13,12 +13,12 @@ from itertools import product
 from math import prod
 
 from planc import model as m
-from planc.analysis import constant_folding
-from planc.analysis.expression_resolver import ExpressionResolver
-from planc.analysis.project_loader import Project
-from planc.analysis.scope import Scope
+from planc.analysis.expressions import constant_folding
+from planc.analysis.expressions.expression_resolver import ExpressionResolver
+from planc.analysis.loading.project_loader import Project
+from planc.analysis.names.scope import Scope
+from planc.analysis.names.symbol_tables import FileSymbols, Symbol
 from planc.analysis.settings_reader import SettingsBlock
-from planc.analysis.symbol_tables import FileSymbols, Symbol
 from planc.syntax import nodes as n
 from planc.syntax.variables import bound_names
 

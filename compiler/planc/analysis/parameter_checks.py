@@ -12,7 +12,7 @@ from planc.source.span import Span
 from planc_host.bundled_libraries import is_bundled
 
 if TYPE_CHECKING:
-    from planc.analysis.project_loader import Project, SourceTree
+    from planc.analysis.loading.project_loader import Project, SourceTree
 
 _Pairs = Iterable[tuple[str, m.Expression]]
 
@@ -107,7 +107,7 @@ class ParameterChecker:
 
     @cached_property
     def _read_by_python(self) -> set[str] | None:
-        from planc.analysis.python_parameter_reads import parameters_read
+        from planc.analysis.loading.python_parameter_reads import parameters_read
 
         own = (each for each in self._declarations if not is_bundled(each.span.path))
         parts = m.walk((*own, *self._plan.declarations, *self._plan.scenarios))

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterable, Sequence
 
 from planc import model as m
-from planc.analysis.expression_resolver import ExpressionResolver
-from planc.analysis.scope import Scope
+from planc.analysis.expressions.expression_resolver import ExpressionResolver
+from planc.analysis.names.scope import Scope
 from planc.source.span import Span
 from planc.syntax import nodes as n
 

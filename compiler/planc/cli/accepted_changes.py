@@ -7,8 +7,8 @@ from pathlib import Path
 from planc.config import CONFIG, config_path
 from planc.errors import UsageError
 from planc.tools.diff import Change, Comparison
-from planc.tools.diff.acceptance_text import config_with, plan_with
 from planc.tools.diff.render import RenderContext
+from planc.tools.diff.render.acceptance_text import config_with, plan_with
 from planc.tools.diff.render.markdown import plain
 from planc.tools.diff.render.shared_text import accepting_file
 from planc_host.atomic_files import write_source

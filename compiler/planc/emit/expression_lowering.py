@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.analysis.constant_folding import fold
+from planc.analysis.expressions.constant_folding import fold
 from planc.emit.python_names import Names
 from planc.emit.python_tree import (
     Argument,

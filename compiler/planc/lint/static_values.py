@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from planc import model as m
-from planc.analysis import constant_folding
+from planc.analysis.expressions import constant_folding
 from planc_vocabulary.limits import share_of
 
 number = constant_folding.number_of

@@ -23,9 +23,9 @@ from planc.model.calls import LogLine as LogLine
 from planc.model.calls import Probe as Probe
 from planc.model.calls import ProtocolRequest as ProtocolRequest
 from planc.model.calls import RedisCommand as RedisCommand
-from planc.model.calls import Request as Request
 from planc.model.calls import SqlQuery as SqlQuery
 from planc.model.calls import SqlTransaction as SqlTransaction
+from planc.model.calls import StepRequest as StepRequest
 from planc.model.calls import TcpLine as TcpLine
 from planc.model.calls import TcpOpen as TcpOpen
 from planc.model.compose import Compose as Compose

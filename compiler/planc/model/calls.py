@@ -126,7 +126,7 @@ class CallOutcome(Item):
 
 
 Condition = Expression | CallOutcome
-Request = HttpCall | ExecCall | PythonCall
+StepRequest = HttpCall | ExecCall | PythonCall
 Probe = HttpCall | ExecCall | PythonCall | TcpOpen | LogLine | ProtocolRequest
 Action = HttpCall | RedisCommand | TcpLine | ExecCall | SqlQuery | SqlTransaction | ProtocolRequest
 

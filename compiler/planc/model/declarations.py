@@ -17,7 +17,7 @@ from planc.model.calls import (
     ExecCall,
     Probe,
     ProtocolRequest,
-    Request,
+    StepRequest,
 )
 from planc.model.compose import Compose
 from planc.model.expressions import Constant, Expression, Reference
@@ -66,12 +66,12 @@ class Ready(Item):
 
 
 class Status(Item):
-    request: Request | ProtocolRequest | ClientCall
+    request: StepRequest | ProtocolRequest | ClientCall
     returns: Expression | None
 
 
 class Metrics(Item):
-    request: Request
+    request: StepRequest
     every: float | None = None
     """Seconds between two scrapes, or None for the runtime's default."""
 
@@ -123,8 +123,8 @@ class PlantedBug(Item):
 
 class Hook(Item):
     name: str
-    request: Request
-    undo: Request | None = None
+    request: StepRequest
+    undo: StepRequest | None = None
     has_undo: bool = False
     """Whether it has an `undo` clause, which may be `undo nothing`."""
 

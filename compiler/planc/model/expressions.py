@@ -1,6 +1,6 @@
 """Semantic model classes for type-checked expressions, with names resolved and units in SI.
 
-`type` names a type of `planc.analysis.type_compatibility`, such as "duration" or "any".
+`type` names a type of `planc.analysis.expressions.type_compatibility`, such as "duration" or "any".
 Durations are in seconds, percentages in 0..1, sizes in bytes, rates per second and bandwidths in
 bits per second.
 """

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from planc.analysis import Analyzer, Project
 from planc.analysis.library_model_builder import model_of
-from planc.cache import Cache, Entry, Inputs
+from planc.cache import Cache, CacheEntry, Inputs
 from planc.config import CONFIGS, Config
 from planc.diagnostics import Diagnostic, Severity
 from planc.model import Library, Plan
@@ -62,7 +62,7 @@ class Build:
             self._advised[found] = advise(self.analyzer, found, has_deadline=has_deadline)
         return self._advised[found]
 
-    def plan(self, path: str, *, modules: bool) -> Entry:
+    def plan(self, path: str, *, modules: bool) -> CacheEntry:
         """Build one plan or library and cache the result."""
         plan = model_of(self.analyzer, path)
         file = self.project.load(path)
@@ -141,7 +141,7 @@ class Build:
         return None if any(invalid) else plan
 
 
-class FreshEntry(Entry):
+class FreshEntry(CacheEntry):
     """A newly built entry, which needs no decoding."""
 
     def __init__(self, value: dict[str, object], state: str) -> None:

@@ -14,7 +14,7 @@ from planc.tools.diff.check_code.pytest_settings import settings_for
 from planc.tools.diff.check_code.python_modules import Modules
 from planc.tools.diff.check_code.reader import PytestSetup, read_plugins, read_reference
 from planc.tools.diff.check_code.references import check_references
-from planc.tools.diff.file_trees import Tree, ancestors, joined
+from planc.tools.diff.files.file_trees import Tree, ancestors, joined
 
 MAY_HAVE_CHECK_CODE = re.compile(
     rb"""

@@ -14,7 +14,7 @@ from dataclasses import replace
 from pathlib import PurePosixPath
 
 from planc import model as m
-from planc.analysis.scenario_resolver import resolve_suppressions
+from planc.analysis.scenarios.scenario_resolver import resolve_suppressions
 from planc.cache import Inputs
 from planc.config import CONFIG, FOLDERS
 from planc.config.coverage_catalogue_reader import read_catalogue
@@ -27,19 +27,19 @@ from planc.pipeline.project_diagnostics import code_of
 from planc.source import SourceFile, Span
 from planc.syntax import nodes as n
 from planc.tools.diff import Snapshot
-from planc.tools.diff.command_file_comparison import has_changed_files
-from planc.tools.diff.command_files import CommandFiles
-from planc.tools.diff.config_comparison import Settings
-from planc.tools.diff.coverage_comparison import read_coverage_configs
-from planc.tools.diff.file_trees import FolderTree, Tree, joined
-from planc.tools.diff.referenced_code_discovery import (
+from planc.tools.diff.files.command_file_comparison import has_changed_files
+from planc.tools.diff.files.command_files import CommandFiles
+from planc.tools.diff.files.config_comparison import Settings
+from planc.tools.diff.files.coverage_comparison import read_coverage_configs
+from planc.tools.diff.files.file_trees import FolderTree, Tree, joined
+from planc.tools.diff.files.referenced_code_discovery import (
     CodeReference,
     files_of,
     hash_references,
     possible_references,
     program_references,
 )
-from planc.tools.diff.stack_files import COPIES_FILES, NAMES_CONTAINER_INPUT
+from planc.tools.diff.files.stack_files import COPIES_FILES, NAMES_CONTAINER_INPUT
 
 Progress = Callable[[int, int], None]
 """A callback that receives the number of plans read and the total."""

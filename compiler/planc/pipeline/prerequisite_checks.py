@@ -13,7 +13,7 @@ from functools import cache
 from pathlib import Path
 
 from planc import model as m
-from planc.analysis.python_module_checks import pythonpath
+from planc.analysis.loading.python_module_checks import pythonpath
 from planc.config import Config
 from planc.diagnostics import Diagnostic
 from planc.pipeline import target_checks

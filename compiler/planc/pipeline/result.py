@@ -10,7 +10,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
     from typing import Any
 
-    from planc.cache import Entry
+    from planc.cache import CacheEntry
     from planc.config import Config
     from planc.diagnostics import Diagnostic, Diagnostics
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 class PlanResult:
     """The result for one plan or library. A library's module has no tests."""
 
-    def __init__(self, path: str, config: Config, entry: Entry) -> None:
+    def __init__(self, path: str, config: Config, entry: CacheEntry) -> None:
         self.path = path
         """Relative to the root, with forward slashes."""
         self.output = output_path(config, path, library=entry.library)

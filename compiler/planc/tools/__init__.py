@@ -1,4 +1,4 @@
-"""The tools for people who write and review plans: `fmt`, `diff` and `show`.
+"""The tools for people who write and review plans: `fmt`, `diff`, `show` and `lsp`.
 
 Like the compiler, they never import the runtime and never run the code of a plan.
 """

@@ -16,7 +16,7 @@ from planc.vocabulary import (
     MEASURES,
     UNITS,
 )
-from planc_grammar.reference import Entry, read_pages
+from planc_grammar.reference import ReferenceEntry, read_pages
 
 _LEADING_KEYWORD = re.compile(r'(?:^|\||:)\s*"(\w+)"')
 _LINK = re.compile(r"\[([^\]]+)\]\([^)]*\)")
@@ -24,10 +24,10 @@ _ANY_KEYWORD = re.compile(r'"([a-z]\w*)"')
 
 
 @cache
-def _entries() -> dict[str, list[Entry]]:
+def _entries() -> dict[str, list[ReferenceEntry]]:
     """Index the reference entries by keyword, preferring entries whose rule starts with it."""
-    leading: dict[str, list[Entry]] = {}
-    others: dict[str, list[Entry]] = {}
+    leading: dict[str, list[ReferenceEntry]] = {}
+    others: dict[str, list[ReferenceEntry]] = {}
     for page in read_pages():
         for entry in page.entries:
             for rule in entry.rules:
@@ -38,7 +38,7 @@ def _entries() -> dict[str, list[Entry]]:
     return {word: leading.get(word) or others[word] for word in {**others, **leading}}
 
 
-def entries_of(keyword: str) -> list[Entry]:
+def entries_of(keyword: str) -> list[ReferenceEntry]:
     """Return the entries whose rules begin with a keyword, or else those that contain it."""
     return _entries().get(keyword, [])
 
@@ -66,7 +66,7 @@ def describe_entry(title: str) -> str:
     return next(_format_entry(entry) for entry in entries if entry.title == title)
 
 
-def _format_entry(entry: Entry) -> str:
+def _format_entry(entry: ReferenceEntry) -> str:
     prose = " ".join(entry.prose)
     return f"**{entry.title}**\n\n{prose}\n\n{fenced(chr(10).join(entry.example))}"
 

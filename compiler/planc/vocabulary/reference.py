@@ -18,7 +18,7 @@ _HEAD = f"""# Limits
 Every amount has a limit far above realistic use, so that a few extra zeros cause an error instead
 of an endless run. This plan is in [the project of `planc init`](../tutorial.md):
 
-<!-- brings: compiler/planc/optional/cli/starter as . -->
+<!-- brings: compiler/planc/init/demo as . -->
 ```plan title="plans/many.plan"
 plan "Too many rounds"
 

@@ -10,7 +10,7 @@ from planc_runtime.backend_support.launch.config_files import write_files
 from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
 from planc_runtime.interfaces.fault_evidence import installed, skipped
 from planc_runtime.interfaces.node import NodeState, Placement
-from planc_runtime.optional.linux.loopback.address_ranges import AddressRange
+from planc_runtime.linux.loopback.address_ranges import AddressRange
 
 
 class ChildNode:

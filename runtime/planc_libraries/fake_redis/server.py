@@ -10,7 +10,7 @@ from contextlib import closing, contextmanager
 from typing import cast
 
 from planc_libraries.fake_redis.append_only_file import AppendOnlyFile, Write
-from planc_libraries.fake_redis.session import Session, Store
+from planc_libraries.fake_redis.session import ClientSession, Store
 from planc_runtime.backends.sim.fake_servers import refuse
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.node import NodeInfo
@@ -41,7 +41,7 @@ class _Server:
         self._file = file
         self._output: list[tuple[asyncio.Transport, bytes]] = []
         self.store = Store(self._log)
-        loader = Session(self.store, lambda _: None, self.run)
+        loader = ClientSession(self.store, lambda _: None, self.run)
         if file:
             for write in file.recover():
                 with _frozen_clock(write.time):
@@ -89,11 +89,13 @@ class _Server:
 class _Connection(asyncio.Protocol):
     def __init__(self, server: _Server) -> None:
         self._server = server
-        self._session: Session
+        self._session: ClientSession
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         server, stream = self._server, cast("asyncio.Transport", transport)
-        self._session = Session(server.store, lambda data: server.send(stream, data), self._run)
+        self._session = ClientSession(
+            server.store, lambda data: server.send(stream, data), self._run
+        )
         self._is_open = True
 
     def data_received(self, data: bytes) -> None:

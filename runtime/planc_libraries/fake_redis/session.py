@@ -29,7 +29,7 @@ class Store:
     log: Callable[[list[Write]], None]
     """Receives the writes of each command."""
     data: FakeServer = field(default_factory=lambda: FakeServer(version=VERSION))
-    blocked: dict[Session, _Blocked] = field(default_factory=dict)
+    blocked: dict[ClientSession, _Blocked] = field(default_factory=dict)
     """Redis serves the client that has waited longest first."""
     writes: list[Write] = field(default_factory=list)
 
@@ -55,7 +55,7 @@ class _Reply(NamedTuple):
     value: Any
 
 
-class Session(FakeSocket):
+class ClientSession(FakeSocket):
     def __init__(
         self,
         store: Store,

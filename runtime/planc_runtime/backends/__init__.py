@@ -1,1 +1,1 @@
-"""The simulator and the catalog of backends. The real ones are in `optional/backends`."""
+"""The backends, which run the nodes of a scenario and apply its faults, and their catalog."""

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from planc_runtime.checkers.log_patterns import Log, lines_of
 from planc_runtime.checkers.log_traceback_parser import Raised, parse_tracebacks
-from planc_runtime.plan.excerpts import shape_of
+from planc_runtime.plan.values.excerpts import shape_of
 from planc_vocabulary.phrases import shorten
 
 MAX_LINES = 200_000

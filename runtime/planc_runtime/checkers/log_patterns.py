@@ -17,7 +17,7 @@ from typing import Any
 from planc_runtime.checkers.operation_formatting import seconds
 from planc_runtime.history.log_timestamps import LogSizes
 from planc_runtime.history.windows import Intervals
-from planc_runtime.plan.patterns import python_pattern
+from planc_runtime.plan.values.patterns import python_pattern
 
 WINDOW_MARGIN = 1.0
 """The number of seconds by which an excepted window is extended."""

@@ -23,7 +23,7 @@ from planc_runtime.checkers.log_exception_parser import (
 from planc_runtime.checkers.log_levels import Level, level_of
 from planc_runtime.checkers.log_patterns import Line, Log, lines_of
 from planc_runtime.checkers.operation_formatting import list_some
-from planc_runtime.plan.excerpts import WIDTH, excerpt, shape_of
+from planc_runtime.plan.values.excerpts import WIDTH, excerpt, shape_of
 from planc_vocabulary.phrases import plural
 
 SHOWN = 3

@@ -19,7 +19,7 @@ from planc_runtime.interfaces.client import Connection
 from planc_vocabulary.protocols import GROUP, PROTOCOLS
 
 if TYPE_CHECKING:
-    from planc_runtime.clients.homing import Homing
+    from planc_runtime.clients.routing.failback import Failback
     from planc_runtime.clients.transport import Transport
 
 TRANSPORTS = {name: each.transport for name, each in PROTOCOLS.items()}
@@ -33,26 +33,26 @@ def connect(
     clock: Callable[[], float],
     rng: random.Random,
     start: int = 0,
-    homing: Homing | None = None,
+    failback: Failback | None = None,
 ) -> Connection:
     """Return a connection for one logical client. Nothing is sent before its first operation.
 
     Raises CannotRun if the protocol is unknown or its library is not installed.
     """
-    from planc_runtime.clients.balanced_routing import balanced_connection
-    from planc_runtime.clients.routing import RoutedConnection
+    from planc_runtime.clients.routing.balanced_routing import balanced_connection
+    from planc_runtime.clients.routing.router import RoutedConnection
 
     transport = transport_of(spec)
     balanced = any(isinstance(each, BalancedEndpoint) for each in endpoints)
     route = balanced_connection if balanced else RoutedConnection
     routed = route(spec, endpoints, transport, clock=clock, rng=rng, start=start)
-    if homing is not None:
-        homing.attach(routed)
+    if failback is not None:
+        failback.attach(routed)
     connection: Connection = routed
     for wrap in filter(None, (spec.filter, spec.intercept)):
         connection = wrap(connection)
     if any(each.flow is not None for each in spec.operations.values()):
-        from planc_runtime.clients.flow_connection import FlowConnection
+        from planc_runtime.clients.flows.flow_connection import FlowConnection
 
         return FlowConnection(spec, connection, clock, endpoints[0].cluster_tag)
     return connection
@@ -61,7 +61,7 @@ def connect(
 def transport_of(spec: ClientSpec) -> Transport:
     """Return the transport of one logical client."""
     if spec.cookies and spec.jar is None:
-        from planc_runtime.clients.http_cookies import CookieJar
+        from planc_runtime.clients.http.cookies import CookieJar
 
         spec = replace(spec, jar=CookieJar())
     return (spec.transport or transport_class(spec.over))(spec)

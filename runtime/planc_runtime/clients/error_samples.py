@@ -12,7 +12,7 @@ from planc_runtime.history.operation_kinds import FLOW, kind_of
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.exchange import Exchange, Origin
 from planc_runtime.interfaces.reply_class import KEY_MISSING, SERVED, UNANSWERED, ReplyClass
-from planc_runtime.plan.excerpts import WIDTH, shape_of
+from planc_runtime.plan.values.excerpts import WIDTH, shape_of
 
 KINDS = 64
 _ROUTINE = SERVED | KEY_MISSING | UNANSWERED | {ReplyClass.ABORTED}

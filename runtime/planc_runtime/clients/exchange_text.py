@@ -11,8 +11,8 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.text_conversion import bytes_text
-from planc_runtime.plan.excerpts import EXAMINED, WIDTH, excerpt, long_excerpt
-from planc_runtime.plan.undecodable_body import Undecodable
+from planc_runtime.plan.expressions.undecodable_body import Undecodable
+from planc_runtime.plan.values.excerpts import EXAMINED, WIDTH, excerpt, long_excerpt
 
 _CONTENT = ("text", "details", "reply", "rows", "message")
 """The fields that hold the content of a response. The first one that is set is quoted."""

@@ -16,7 +16,12 @@ from planc_runtime.history.http_not_found import READING_VERBS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import DECLARED_FAILURE, DECLARED_UNKNOWN, ReplyClass
-from planc_runtime.plan.evaluation_errors import BodyCut, BodyTruncated, BodyUndecodable, NoColumn
+from planc_runtime.plan.values.evaluation_errors import (
+    BodyCut,
+    BodyTruncated,
+    BodyUndecodable,
+    NoColumn,
+)
 from planc_vocabulary.operation_verbs import VERBS
 
 ACCEPTED, NOT_MODIFIED = 202, 304

@@ -10,17 +10,17 @@ from planc_runtime.clients.exchange_text import (
     value_json,
     value_text,
 )
-from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.errors import PlancError
 from planc_runtime.interfaces.exchange import Exchange
-from planc_runtime.plan.excerpts import redacted
+from planc_runtime.plan.values.excerpts import redacted
 
 SHORTEST_CREDENTIAL = 8
 _UNBUILDABLE = (PlancError, LookupError, TypeError, ValueError, ArithmeticError)
 """The arguments may be the reason why a request failed."""
 
 
-def step_exchange(request: spec.Request, node: str, fields: Mapping[str, Any]) -> Exchange:
+def step_exchange(request: spec.BuiltRequest, node: str, fields: Mapping[str, Any]) -> Exchange:
     """Quote an `http` or `exec` step."""
     return exchange_of_fields(request_text(request), node, fields)
 
@@ -55,7 +55,7 @@ def built_text(operation: spec.OperationSpec, scope: spec.Scope) -> str:
     return ""
 
 
-def request_text(request: spec.Request | spec.Statement | None) -> str:
+def request_text(request: spec.BuiltRequest | spec.Statement | None) -> str:
     match request:
         case HttpRequest():
             body = value_json(request.json) if request.has_json else request.body or ""

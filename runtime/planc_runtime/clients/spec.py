@@ -11,8 +11,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.clients.flow_results import ResultUse
-from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.flows.flow_results import ResultUse
+from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.interfaces.exchange import Origin
 from planc_runtime.interfaces.node import HasAddresses
@@ -24,9 +24,9 @@ from planc_vocabulary.operation_verbs import canonical_verb
 if TYPE_CHECKING:
     from planc_runtime.clients.credentials import ServiceLogin
     from planc_runtime.clients.error_samples import ErrorSamples
-    from planc_runtime.clients.hang_ups import HangUps
-    from planc_runtime.clients.http_cookies import CookieJar
-    from planc_runtime.clients.http_parser import HttpResponse
+    from planc_runtime.clients.http.cookies import CookieJar
+    from planc_runtime.clients.http.parser import HttpResponse
+    from planc_runtime.clients.routing.hang_ups import HangUps
     from planc_runtime.faults.reply_cuts import ReplyCuts
 
 Scope = Mapping[str, Any]
@@ -158,7 +158,9 @@ class ProtocolRequest:
     """The place of the request in the plan, for errors that only a server can reveal."""
 
 
-Request = ProtocolRequest | HttpRequest | RedisCommand | Queries | TransactionSteps | Line | Command
+BuiltRequest = (
+    ProtocolRequest | HttpRequest | RedisCommand | Queries | TransactionSteps | Line | Command
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -296,7 +298,7 @@ class EndStep:
 
 HeadStep = WhenStep | ForStep | UntilStep | DuringStep | WithinStep
 BoundStep = CallStep | PauseStep | CheckStep | LetStep | HeadStep | EndStep
-"""A step of `plan.flows`, with functions for its expressions."""
+"""A step of `plan.declarations.flows`, with functions for its expressions."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -311,7 +313,7 @@ class FlowSpec:
 class OperationSpec:
     name: str
     parameters: tuple[str, ...]
-    build: Callable[[Scope], Request] | None = None
+    build: Callable[[Scope], BuiltRequest] | None = None
     """Builds the request. None for Python clients, whose methods make their own."""
     returns: Callable[[Scope], Any] | None = None
     fails_when: Callable[[Scope], bool] | None = None

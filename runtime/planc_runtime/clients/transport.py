@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import Any, Protocol, runtime_checkable
 
 from planc_runtime.clients.spec import CompiledOperation, Endpoint, OperationSpec, Scope
-from planc_runtime.clients.tcp_connection import TcpConnection
+from planc_runtime.clients.tcp.connection import TcpConnection
 from planc_runtime.interfaces.client import Reply
 
 

@@ -12,8 +12,8 @@ from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.node import Launch, NodeFiles
-from planc_runtime.plan.entities import Client, Service, Workload
-from planc_runtime.plan.flows import FlowExpect
+from planc_runtime.plan.declarations.entities import Client, Service, Workload
+from planc_runtime.plan.declarations.flows import FlowExpect
 from planc_runtime.plan.location import SourceLocation
 
 Exchange = Callable[[], Awaitable[dict[str, Any]]]

@@ -29,8 +29,8 @@ from planc_runtime.code_coverage.readers import python
 from planc_runtime.code_coverage.readers.tools import Unreadable
 from planc_runtime.code_coverage.source_tree import SourceTree, own_folders
 from planc_runtime.engine.import_path import project_path
-from planc_runtime.plan.entities import Service
-from planc_runtime.plan.library_loader import is_library
+from planc_runtime.plan.declarations.entities import Service
+from planc_runtime.plan.modules.library_loader import is_library
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.sourcemap import project_root
 from planc_runtime.results.progress_messages import Phase

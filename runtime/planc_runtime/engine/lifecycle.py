@@ -54,9 +54,9 @@ from planc_runtime.faults.uninterruptible import GRACE, POD_GRACE, PROTECTION, P
 from planc_runtime.history.session_links import write_links
 from planc_runtime.interfaces.external_nodes import HandsBack
 from planc_runtime.interfaces.targets import ManagesPods
-from planc_runtime.plan import patterns
 from planc_runtime.plan.scenario import bound
-from planc_runtime.plan.variables import begin_case
+from planc_runtime.plan.statements.variables import begin_case
+from planc_runtime.plan.values import patterns
 from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioVerdict

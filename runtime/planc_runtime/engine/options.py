@@ -65,8 +65,8 @@ class Options:
     prepared_faults: frozenset[str] = frozenset()
     ignore_xfail: bool = False
     """True if a check that is marked as a known bug fails like any other."""
-    seat: Path | None = None
-    """The folder of the run's `Seat`, if other scenarios may run beside it."""
+    tenancy: Path | None = None
+    """The folder of the run's `Tenancy`, if other scenarios may run beside it."""
     stack_pool: StackPool | None = None
     """The means to divide the trials of `explore together` among several runs of the scenario."""
     stack: int = 1

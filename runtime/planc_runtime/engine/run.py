@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from planc_host.held_stops import hold_interrupt, holding_stops, is_stop_held
-from planc_runtime.engine.attempts import Attempt, Decision, Outcome
+from planc_runtime.engine.attempts import Attempt, Decision, ScenarioOutcome
 from planc_runtime.engine.attempts.decision import decide, foresees_declared_run, is_foreseen
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -79,7 +79,7 @@ class _Runs:
         self.counted: list[Attempt] = []
         """The runs so far, without those that only serve as a comparison."""
 
-    def follow(self, decision: Decision[Outcome]) -> Outcome | None:
+    def follow(self, decision: Decision[ScenarioOutcome]) -> ScenarioOutcome | None:
         """Execute the runs that a decision asks for. Return None if a stop has prevented one."""
         following = next(decision)
         while True:
@@ -91,12 +91,12 @@ class _Runs:
             try:
                 following = decision.send(attempt)
             except StopIteration as end:
-                outcome: Outcome = end.value
+                outcome: ScenarioOutcome = end.value
                 return outcome
             if is_stop_held():
                 return None
 
-    def store(self, outcome: Outcome) -> Outcome:
+    def store(self, outcome: ScenarioOutcome) -> ScenarioOutcome:
         """Leave the files that the outcome rests on, and return it as it is stored."""
         if whole_lists := _whole_lists(self._cut, outcome):
             outcome = outcome.amended(whole_lists=whole_lists)
@@ -111,13 +111,13 @@ class _Runs:
         self._keep(outcome, subfolders)
         return outcome
 
-    def store_unfinished(self, outcome: Outcome) -> None:
+    def store_unfinished(self, outcome: ScenarioOutcome) -> None:
         """Keep the files of all runs, because no decision has said which of them count."""
         others = dict(enumerate(self._folders.names))
         del others[outcome.deciding.number]
         self._keep(outcome, others)
 
-    def _keep(self, outcome: Outcome, subfolders: Mapping[int, str]) -> None:
+    def _keep(self, outcome: ScenarioOutcome, subfolders: Mapping[int, str]) -> None:
         self._folders.keep(outcome.deciding.number, subfolders)
         with writing(self._folders.top):
             outcome.summary.write(self._folders.top)
@@ -168,7 +168,7 @@ def _config_of(declaration: ScenarioDeclaration, options: Options, test: Test) -
     return ScenarioConfig(declaration, options, seed, folder, output=folder)
 
 
-def _whole_lists(cut: CutLists, outcome: Outcome) -> list[tuple[str, str]]:
+def _whole_lists(cut: CutLists, outcome: ScenarioOutcome) -> list[tuple[str, str]]:
     """Return the lists that a summary cuts short. It has been masked, and they have not."""
     if not cut.whole:
         return []

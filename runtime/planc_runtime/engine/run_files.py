@@ -1,6 +1,6 @@
 """The files with the results of a run, as they are written into its private folder."""
 
-from planc_runtime.engine.judge.docket import Docket
+from planc_runtime.engine.judge.run_results import RunResults
 from planc_runtime.engine.node_data import (
     DATA,
     crowds_out_results,
@@ -36,9 +36,9 @@ def write_run(
         summary.remarks += remove_deep_folders(folder)
         summary.write(folder)
         if not (options.verdict_only and summary.verdict is ScenarioVerdict.PASSED):
-            write_record(notes.docket.record, folder)
+            write_record(notes.run_results.record, folder)
     # The notes outlive the run, and must not keep its history in memory.
-    notes.docket, notes.provisional = Docket(), []
+    notes.run_results, notes.provisional = RunResults(), []
     was_masked = mask_run(folder, notes)
     if coverage is not None:
         # The record has no secrets, and a redacted path would no longer name its file.

@@ -10,9 +10,9 @@ from dataclasses import replace
 
 from planc_host import optional_parts
 from planc_runtime.engine.strategy import LONGEST_OVERTIME, Extension, Strategy
-from planc_runtime.plan.actions import Step
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.session_request import ANY_CHECK
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.session.request import ANY_CHECK
 from planc_vocabulary import hunt_faults
 from planc_vocabulary.failure_rates import UNCONFIRMED
 from planc_vocabulary.io_steps import NEIGHBOURING_STEPS

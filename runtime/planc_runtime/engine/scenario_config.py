@@ -18,11 +18,11 @@ from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine import stopwatch
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.strategy import Strategy
-from planc_runtime.plan.entities import Service
-from planc_runtime.plan.excerpts import redacted
+from planc_runtime.plan.declarations.entities import Service
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.sourcemap import PlanLine, locate, plan_text, project_root
+from planc_runtime.plan.values.excerpts import redacted
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.time_use import TimeUse
 from planc_vocabulary.additions import Added

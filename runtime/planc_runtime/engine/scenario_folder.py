@@ -16,7 +16,7 @@ from planc_host.written_files.changes import move_listed, remove_listed
 from planc_host.written_files.listing import announce, listed_below
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.entities import Plan
+from planc_runtime.plan.declarations.entities import Plan
 from planc_runtime.plan.sourcemap import project_root
 
 FILES = "files"

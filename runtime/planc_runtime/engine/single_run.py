@@ -18,7 +18,7 @@ from planc_host.held_stops import allowing_stops, hold_interrupt, hold_stops, is
 from planc_host.platform_support import with_backend
 from planc_host.system_calls.processes import user_id
 from planc_host.system_calls.resources import allow_many_descriptors
-from planc_runtime.backend_support.seat import Seat
+from planc_runtime.backend_support.tenancy import Tenancy
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine.isolation.isolated_run import NotIsolated, run_isolated
@@ -54,8 +54,8 @@ from planc_runtime.interfaces.backend import (
     World,
 )
 from planc_runtime.interfaces.targets import NamesSystems, SharesData
-from planc_runtime.plan.entities import uses_compose
-from planc_runtime.plan.project_root import ProjectRoot
+from planc_runtime.plan.declarations.entities import uses_compose
+from planc_runtime.plan.expressions.project_root import ProjectRoot
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
@@ -152,7 +152,7 @@ class _Run:
         ProjectRoot.current = config.root
         collect_secrets(config)
         config.show_folder()
-        Seat.current = None if options.seat is None else Seat(options.seat)
+        Tenancy.current = None if options.tenancy is None else Tenancy(options.tenancy)
         services = [each.service for cluster in declaration.clusters for each in cluster.members]
         config.show_phase(Phase.BUILD)
         build_programs([*services, *declaration.builds], config)
@@ -178,7 +178,7 @@ class _Run:
         summary, notes, coverage = self._summary, self._notes, self._coverage
         try:
             if uses_compose(config.declaration.clusters):
-                config = optional_parts.with_stacks(config, notes.docket)
+                config = optional_parts.with_stacks(config, notes.run_results)
             config = with_masked_progress(config)
             main = partial(_run_in_world, config, self._parameters, summary, notes)
             with (
@@ -251,7 +251,7 @@ def _watching_old_outputs(config: ScenarioConfig) -> AbstractContextManager[None
 def _pinned_drivers(backend: str) -> AbstractContextManager[None]:
     if not traits_of(backend).local_programs:
         return nullcontext()
-    from planc_runtime.clients.driver_addresses import without_redirections
+    from planc_runtime.clients.sql.driver_addresses import without_redirections
 
     return without_redirections(kept=SECRETS.variables)
 

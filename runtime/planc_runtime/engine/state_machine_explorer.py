@@ -19,10 +19,10 @@ from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.entities import StateMachine, Transition
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import Expr, NamedValue
-from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.declarations.entities import StateMachine, Transition
+from planc_runtime.plan.expressions.expr import Expr, NamedValue
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.nodeset import NodeSet
 
 SETTLE = 5.0
 """Seconds that a legal transition may take to reach its target state."""

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from planc_runtime.engine.control_hooks import ControlHooks
-    from planc_runtime.plan.actions import Step
+    from planc_runtime.plan.statements.actions import Step
 
 LONGEST_OVERTIME = 60.0
 """Seconds after a missed deadline that tell a late recovery from none."""

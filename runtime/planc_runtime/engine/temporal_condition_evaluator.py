@@ -54,12 +54,12 @@ from planc_runtime.errors import (
 from planc_runtime.faults.statement_completion_tracker import lasted_enough
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.exchange import QuotingError, RequestFailed
-from planc_runtime.plan.call_conditions import CallCondition
-from planc_runtime.plan.call_results import per_node
-from planc_runtime.plan.evaluation_errors import Missing, WrongItems
-from planc_runtime.plan.expectations import judges_load
-from planc_runtime.plan.expr import AsyncExpr, Qualified, describe, subexpressions
+from planc_runtime.plan.expressions.call_conditions import CallCondition
+from planc_runtime.plan.expressions.call_results import per_node
+from planc_runtime.plan.expressions.expr import AsyncExpr, Qualified, describe, subexpressions
 from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.statements.expectations import judges_load
+from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems
 from planc_runtime.results.summary import PartSummary, Reason
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run

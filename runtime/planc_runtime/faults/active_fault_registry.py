@@ -23,10 +23,10 @@ from planc_runtime.interfaces.fault_evidence import (
     sum_effects,
 )
 from planc_runtime.interfaces.timed_fault_handle import TimedFaultHandle
-from planc_runtime.plan.actions import Fault
-from planc_runtime.plan.fault_formatting import applied_text
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.sourcemap import PlanLine
+from planc_runtime.plan.statements.actions import Fault
+from planc_runtime.plan.statements.fault_formatting import applied_text
 from planc_runtime.results.fault_summary import FaultSummary
 from planc_vocabulary.faults import (
     FAULTS,

@@ -27,8 +27,8 @@ from planc_runtime.interfaces.io_steps import (
     Trigger,
     WatchesSteps,
 )
-from planc_runtime.plan.actions import Fault
-from planc_runtime.plan.evaluation_errors import Missing
+from planc_runtime.plan.statements.actions import Fault
+from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_vocabulary.faults import CRASHES, DOWN_KINDS, FAULTS, HOOKS
 from planc_vocabulary.io_steps import AT_STEP
 from planc_vocabulary.phrases import first_few, plural

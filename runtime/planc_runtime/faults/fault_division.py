@@ -13,7 +13,7 @@ from planc_runtime.faults.link_faults import impair
 from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle
-from planc_runtime.plan.actions import Fault
+from planc_runtime.plan.statements.actions import Fault
 from planc_vocabulary.faults import FAULTS
 
 Nodes = Sequence[FaultTarget]

@@ -17,8 +17,8 @@ from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, skipped
 from planc_runtime.interfaces.targets import InjectsThroughHooks
-from planc_runtime.plan.actions import Fault
-from planc_runtime.plan.entities import Hook
+from planc_runtime.plan.declarations.entities import Hook
+from planc_runtime.plan.statements.actions import Fault
 from planc_vocabulary.faults import FAULTS, HOOKED_FAULTS, KILLING_FAULTS
 
 

@@ -6,7 +6,7 @@ from typing import Any, Protocol, runtime_checkable
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.node import NodeState
-from planc_runtime.plan.nodeset import NodeView
+from planc_runtime.plan.values.nodeset import NodeView
 
 
 class FaultTarget(NodeView, Protocol):

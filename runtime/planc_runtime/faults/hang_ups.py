@@ -1,4 +1,4 @@
-"""The fault that makes planc's clients hang up on a node. `clients.hang_ups` times it."""
+"""The fault that makes planc's clients hang up on a node. `clients.routing.hang_ups` times it."""
 
 from __future__ import annotations
 

@@ -13,8 +13,8 @@ from planc_runtime.faults.process_faults import UP
 from planc_runtime.interfaces.backend import CanPause, FaultHandle, World
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, skipped
 from planc_runtime.interfaces.node import NodeState
-from planc_runtime.plan.actions import Fault
-from planc_runtime.plan.entities import Hook
+from planc_runtime.plan.declarations.entities import Hook
+from planc_runtime.plan.statements.actions import Fault
 from planc_vocabulary.faults import hook_for
 
 

@@ -31,8 +31,8 @@ from planc_runtime.faults.pod_faults import KINDS as POD_FAULTS
 from planc_runtime.faults.pod_faults import with_colocated
 from planc_runtime.faults.process_faults import UP, on_each, start
 from planc_runtime.faults.statement_completion_tracker import (
-    Entry,
     PendingStatements,
+    StatementOccurrence,
     lasted_enough,
 )
 from planc_runtime.faults.target_resolver import (
@@ -49,7 +49,8 @@ from planc_runtime.faults.target_resolver import (
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import installed
 from planc_runtime.interfaces.targets import ManagesPods
-from planc_runtime.plan.actions import (
+from planc_runtime.plan.expressions.expr import Expr, NamedValue, let, value_of
+from planc_runtime.plan.statements.actions import (
     Action,
     At,
     Fault,
@@ -66,13 +67,12 @@ from planc_runtime.plan.actions import (
     When,
     Within,
 )
-from planc_runtime.plan.ambiguous_names import stable_text
-from planc_runtime.plan.evaluation_errors import Missing, NotNodes, WrongItems
-from planc_runtime.plan.expr import Expr, NamedValue, let, value_of
-from planc_runtime.plan.fault_formatting import applied_text
-from planc_runtime.plan.upgrades import Upgrade
-from planc_runtime.plan.value_range_checks import check_limit
-from planc_runtime.plan.variables import Assignment, ScopedBlock
+from planc_runtime.plan.statements.fault_formatting import applied_text
+from planc_runtime.plan.statements.upgrades import Upgrade
+from planc_runtime.plan.statements.variables import Assignment, ScopedBlock
+from planc_runtime.plan.values.ambiguous_names import stable_text
+from planc_runtime.plan.values.evaluation_errors import Missing, NotNodes, WrongItems
+from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.faults import (
     FAULTS,
@@ -132,9 +132,9 @@ class FaultInjector:
         self._last_action_end = context.now()
         self.injected: list[ActiveFault] = []
         self.armed: list[ArmedFault] = []
-        self.entries: list[Entry] = []
+        self.entries: list[StatementOccurrence] = []
         """The statements that became due here. The block reports those that it cuts off."""
-        self.durations: list[Entry] = []
+        self.durations: list[StatementOccurrence] = []
         """The faults that are to last for a stated time."""
         self.load_start: asyncio.Future[float] | None = None
         """The time before which no duration counts, if faults precede a load that starts slowly."""
@@ -148,7 +148,7 @@ class FaultInjector:
         """Set the end of the block."""
         self._until = until - 1e-6  # The margin absorbs rounding errors in sums of periods.
 
-    def plan(self, action: Action) -> Entry:
+    def plan(self, action: Action) -> StatementOccurrence:
         """Register an action as pending."""
         entry = self._pending.add(action.location, action.describe(), once=_LATER_ROUND.get())
         entry.harmless = partial(self._is_redundant, action)
@@ -163,7 +163,7 @@ class FaultInjector:
         else:
             await self._approach(seconds, actions)
 
-    async def perform(self, action: Action, entry: Entry | None = None) -> None:
+    async def perform(self, action: Action, entry: StatementOccurrence | None = None) -> None:
         """Execute an action. Raises NotSupported and the errors of its steps."""
         await _with_location(action, self._perform(action, entry or self.plan(action)))
         self._last_action_end = self._context.now()
@@ -174,7 +174,7 @@ class FaultInjector:
         await self._context.refresh(action, since=since)
         await self._context.fetch(action)
 
-    async def _perform(self, action: Action, entry: Entry) -> None:
+    async def _perform(self, action: Action, entry: StatementOccurrence) -> None:
         complete = partial(self._pending.complete, entry)
         if isinstance(action, Heal) or (
             isinstance(action, Fault) and action.kind in HEALING_FAULTS
@@ -246,7 +246,7 @@ class FaultInjector:
         finally:
             DECLARED_FAULT.set(outer)
 
-    async def _step(self, step: Step, entry: Entry) -> None:
+    async def _step(self, step: Step, entry: StatementOccurrence) -> None:
         entry.progress = "it had begun, but not finished"
         if step.kind == "stays":
             wanted = seconds_of(step.options["seconds"], self._context, Random(0)) or 0.0
@@ -332,7 +332,7 @@ class FaultInjector:
         for action, entry in [(action, self.plan(action)) for action in actions]:
             await self.perform(action, entry)
 
-    async def _repeat_times(self, action: Repeat, entry: Entry) -> None:
+    async def _repeat_times(self, action: Repeat, entry: StatementOccurrence) -> None:
         await self._context.refresh(action.times)
         await self._context.fetch(action.times)
         times = check_limit(limits.REPEATS, int(value_of(action.times, self._context.scope())))
@@ -347,7 +347,10 @@ class FaultInjector:
             await self._loop(entry, range(times), lambda _: action.actions)
 
     async def _loop(
-        self, entry: Entry, values: Sequence[Any], body: Callable[[Any], Sequence[Action]]
+        self,
+        entry: StatementOccurrence,
+        values: Sequence[Any],
+        body: Callable[[Any], Sequence[Action]],
     ) -> None:
         """Run a finite loop. Its entry stays open until the last iteration has begun."""
         pending = self._pending
@@ -361,7 +364,10 @@ class FaultInjector:
             await self._run_in_sequence(body(value))
 
     async def _loop_together(
-        self, entry: Entry, values: Sequence[Any], body: Callable[[Any], Sequence[Action]]
+        self,
+        entry: StatementOccurrence,
+        values: Sequence[Any],
+        body: Callable[[Any], Sequence[Action]],
     ) -> None:
         """Start all rounds of a loop at once, as if each were a line of `together`."""
         count = check_limit(limits.CONCURRENT_ROUNDS, len(values))
@@ -375,7 +381,7 @@ class FaultInjector:
             raise StepFailed("`repeat every` needs a block with an end around it: run or over")
         self.branch(self._spawn, _with_location(action, work), action, is_awaited=False)
 
-    async def _repeat(self, action: RepeatEvery, entry: Entry) -> None:
+    async def _repeat(self, action: RepeatEvery, entry: StatementOccurrence) -> None:
         rng = self._stream(action)
         clock = self._context.now
         # A round that starts as the block ends would have no effect.
@@ -401,7 +407,7 @@ class FaultInjector:
             picked.append(action.choices.index(chosen))
         return picked
 
-    async def _for_each(self, action: ForEach, entry: Entry) -> None:
+    async def _for_each(self, action: ForEach, entry: StatementOccurrence) -> None:
         def body(value: Any) -> Sequence[Action]:
             actions = action.body(let(action.name, value))
             return actions if isinstance(actions, list | tuple) else [actions]
@@ -426,7 +432,7 @@ class FaultInjector:
         await armed.disarm(ending)
         await (self._faults.heal_all() if nodes is None else self._faults.heal_of(nodes))
 
-    async def _fault(self, fault: Fault, entry: Entry) -> None:
+    async def _fault(self, fault: Fault, entry: StatementOccurrence) -> None:
         rng, pending = self._stream(fault), self._pending
         for wait in self._before_fault:
             entry.progress = "it was waiting for a request to succeed"
@@ -505,7 +511,7 @@ class FaultInjector:
         targets: Targets,
         stated_duration: float | None,
         rng: Random,
-        entry: Entry,
+        entry: StatementOccurrence,
     ) -> None:
         """Inject a fault into one node after another.
 

@@ -9,14 +9,14 @@ from random import Random
 from typing import TYPE_CHECKING, Any, Protocol
 
 from planc_runtime.faults.fault_target import FaultTarget
-from planc_runtime.faults.statement_completion_tracker import Entry
+from planc_runtime.faults.statement_completion_tracker import StatementOccurrence
 from planc_runtime.interfaces.backend import World
-from planc_runtime.plan.actions import Action, At, Step
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.nodeset import NodeView
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.upgrades import Upgrade
-from planc_runtime.plan.variables import Assignment
+from planc_runtime.plan.statements.actions import Action, At, Step
+from planc_runtime.plan.statements.upgrades import Upgrade
+from planc_runtime.plan.statements.variables import Assignment
+from planc_runtime.plan.values.nodeset import NodeView
+from planc_runtime.plan.values.scope import Scope
 
 if TYPE_CHECKING:
     from planc_runtime.faults.hang_up_switches import Switches
@@ -59,7 +59,7 @@ class FaultTopology(Protocol):
 
 
 class Values(Protocol):
-    """See `ValueTaker`."""
+    """See `ValueEvaluator`."""
 
     async def items(self, values: Any, location: SourceLocation | None) -> Sequence[Any]: ...
 
@@ -127,5 +127,9 @@ class Upgrades(Protocol):
         """Do the slow work of the upgrades among these actions in advance."""
 
     async def perform(
-        self, upgrade: Upgrade, targets: Sequence[FaultTarget], every: float | None, entry: Entry
+        self,
+        upgrade: Upgrade,
+        targets: Sequence[FaultTarget],
+        every: float | None,
+        entry: StatementOccurrence,
     ) -> None: ...

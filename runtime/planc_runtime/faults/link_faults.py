@@ -27,7 +27,7 @@ from planc_runtime.interfaces.fault_evidence import (
     sum_effects,
 )
 from planc_runtime.interfaces.fault_rules import LinkRule, LinkSet, Pairs
-from planc_runtime.plan.actions import Fault
+from planc_runtime.plan.statements.actions import Fault
 from planc_vocabulary.faults import ON_PORT
 from planc_vocabulary.port_selection import port_number
 

@@ -16,7 +16,7 @@ SLACK = 0.25
 
 
 @dataclass(eq=False, slots=True)
-class Entry:
+class StatementOccurrence:
     """One occurrence of a statement."""
 
     location: SourceLocation | None
@@ -35,24 +35,26 @@ class PendingStatements:
     """The entries of one scenario."""
 
     def __init__(self) -> None:
-        self._open: dict[Entry, None] = {}
+        self._open: dict[StatementOccurrence, None] = {}
         self._executed: set[tuple[SourceLocation | None, str]] = set()
 
-    def add(self, location: SourceLocation | None, text: str, *, once: bool = False) -> Entry:
-        entry = Entry(location, text, once)
+    def add(
+        self, location: SourceLocation | None, text: str, *, once: bool = False
+    ) -> StatementOccurrence:
+        entry = StatementOccurrence(location, text, once)
         self._open[entry] = None
         return entry
 
-    def complete(self, entry: Entry) -> None:
+    def complete(self, entry: StatementOccurrence) -> None:
         self._open.pop(entry, None)
         self._executed.add((entry.location, entry.text))
 
-    def discard(self, entry: Entry) -> None:
+    def discard(self, entry: StatementOccurrence) -> None:
         self._open.pop(entry, None)
 
     def omit(
         self, location: SourceLocation | None, text: str, reason: str, *, once: bool = False
-    ) -> Entry:
+    ) -> StatementOccurrence:
         """Record that a statement was not executed, or only in part."""
         entry = self.add(location, text, once=once)
         entry.reason = reason
@@ -73,7 +75,7 @@ class PendingStatements:
         else:
             self._executed.add((location, text))
 
-    def cut_off(self, entries: Iterable[Entry], ended: str, advice: str) -> None:
+    def cut_off(self, entries: Iterable[StatementOccurrence], ended: str, advice: str) -> None:
         """Give a reason to the entries that are still open when their block ends."""
         for entry in [each for each in entries if each in self._open and not each.reason]:
             if entry.harmless is not None and entry.harmless():
@@ -87,9 +89,9 @@ class PendingStatements:
         waiting = (each for each in self._open if not (each.progress or each.reason))
         return list(dict.fromkeys(each.text for each in waiting))
 
-    def omitted(self) -> list[Entry]:
+    def omitted(self) -> list[StatementOccurrence]:
         """Return the entries that were not executed, one for each statement."""
-        found: dict[tuple[SourceLocation | None, str], Entry] = {}
+        found: dict[tuple[SourceLocation | None, str], StatementOccurrence] = {}
         for entry in self._open:
             key = (entry.location, entry.text)
             if entry.reason and not (entry.once and key in self._executed):

@@ -12,12 +12,8 @@ from planc_runtime.errors import PlancError
 from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.faults.interfaces import Evaluator, FaultTopology
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
-from planc_runtime.plan.actions import Fault
-from planc_runtime.plan.evaluation_errors import Missing, WrongItems
-from planc_runtime.plan.expectations import settled
-from planc_runtime.plan.expr import Expr, NamedValue, describe, subexpressions, value_of
-from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.node_targets import (
+from planc_runtime.plan.expressions.expr import Expr, NamedValue, describe, subexpressions, value_of
+from planc_runtime.plan.expressions.node_targets import (
     AnyOf,
     Clients,
     NodeGroup,
@@ -26,10 +22,14 @@ from planc_runtime.plan.node_targets import (
     is_mock,
     nodes_in,
 )
-from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.ranges import Range
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.statements.actions import Fault
+from planc_runtime.plan.statements.expectations import settled
+from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems
+from planc_runtime.plan.values.nodeset import NodeSet
+from planc_runtime.plan.values.ranges import Range
+from planc_runtime.plan.values.scope import Scope
+from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
 

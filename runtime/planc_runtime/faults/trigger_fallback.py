@@ -18,8 +18,8 @@ from pathlib import PurePosixPath
 from typing import NamedTuple
 
 from planc_runtime.interfaces.io_steps import StepPattern
-from planc_runtime.plan.actions import AtStep, Fault
 from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.statements.actions import AtStep, Fault
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.io_steps import Moment, Verb
 

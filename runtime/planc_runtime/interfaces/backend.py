@@ -139,7 +139,7 @@ class Traits:
     builds: bool = True
     """False if the programs of nodes are built elsewhere, so that no build command runs."""
     side_by_side: bool = False
-    """Each world has its own nodes and network, and asks its `Seat` before it shares anything."""
+    """Each world has its own nodes and network, and shares only what its `Tenancy` allows."""
     guards_workers: bool = False
     """The world also sees which files the plan's Python is about to write."""
     sandboxes: bool = False

@@ -81,10 +81,10 @@ class Connection(Protocol):
     async def close(self) -> None: ...
 
 
-class ReturnsHome(Protocol):
+class FailsBack(Protocol):
     """Moves a client back to its first node. It is used between two operations."""
 
-    def go_home(self) -> bool:
+    def fail_back(self) -> bool:
         """Move if that node has recovered since the last call, and return whether it moved."""
 
 

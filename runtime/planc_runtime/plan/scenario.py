@@ -18,9 +18,7 @@ from typing import Any, Protocol
 
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.targets import Pods, Release
-from planc_runtime.plan.actions import Action
-from planc_runtime.plan.compound_expr import Items
-from planc_runtime.plan.entities import (
+from planc_runtime.plan.declarations.entities import (
     Client,
     Cluster,
     Mock,
@@ -33,13 +31,15 @@ from planc_runtime.plan.entities import (
     Suite,
     Workload,
 )
-from planc_runtime.plan.expr import Expr, NamedValue, let, value_of
-from planc_runtime.plan.lifecycle_settings import Dependency
+from planc_runtime.plan.declarations.lifecycle_settings import Dependency
+from planc_runtime.plan.expressions.compound_expr import Items
+from planc_runtime.plan.expressions.expr import Expr, NamedValue, let, value_of
 from planc_runtime.plan.location import SourceLocation, caller_location
-from planc_runtime.plan.overlaps import BlockEntry
 from planc_runtime.plan.scenario_requirements import ScenarioRequirements, requirements
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.variables import Variable
+from planc_runtime.plan.statements.actions import Action
+from planc_runtime.plan.statements.overlaps import BlockEntry
+from planc_runtime.plan.statements.variables import Variable
+from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.module_header import generated_from
 from planc_vocabulary.scenario_facts import Facts, Feature, facts_in
 
@@ -130,7 +130,7 @@ class ScenarioDeclaration:
     def facts(self) -> Facts:
         if self.stated_facts is not None:
             return self.stated_facts
-        from planc_runtime.plan.bytecode_facts import facts_of
+        from planc_runtime.plan.modules.bytecode_facts import facts_of
 
         # Not at import time, because a hand-written body may use names that are defined below it.
         return facts_of(self.body)
@@ -139,7 +139,7 @@ class ScenarioDeclaration:
     def requirements(self) -> ScenarioRequirements:
         if self.stated_facts is not None:
             return requirements(self.facts, self.user_code)
-        from planc_runtime.plan.bytecode_facts import user_code_of
+        from planc_runtime.plan.modules.bytecode_facts import user_code_of
 
         return requirements(self.facts, (*self.user_code, *user_code_of(self.body)))
 
@@ -149,7 +149,7 @@ class ScenarioDeclaration:
         names = frozenset(each.name for each in self.clusters)
         if Feature.OWN_CLUSTER not in self.facts.features:
             return names
-        from planc_runtime.plan.bytecode_facts import own_clusters
+        from planc_runtime.plan.modules.bytecode_facts import own_clusters
 
         return names | own_clusters(self.body)
 
@@ -157,7 +157,7 @@ class ScenarioDeclaration:
         """Return whether a failed step ends the scenario. Only the step's method may call this."""
         if may_fail or self.stated_facts is not None:
             return not may_fail
-        from planc_runtime.plan.bytecode_facts import result_is_assigned
+        from planc_runtime.plan.modules.bytecode_facts import result_is_assigned
 
         return not result_is_assigned(depth=3)
 

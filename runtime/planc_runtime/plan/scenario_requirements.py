@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from planc_runtime.plan.entities import Client
+from planc_runtime.plan.declarations.entities import Client
 from planc_vocabulary.faults import ON_PORT
 from planc_vocabulary.io_steps import AT_STEP
 from planc_vocabulary.measures import MEASURES

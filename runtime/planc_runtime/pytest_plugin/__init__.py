@@ -47,8 +47,8 @@ from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc, tur
 from planc_runtime.pytest_plugin.project_outputs import (
     pytest_load_initial_conftests as pytest_load_initial_conftests,
 )
-from planc_runtime.pytest_plugin.session import SESSION, Session, request_of
-from planc_runtime.session_request import REQUEST_OPTION, SessionRequest
+from planc_runtime.pytest_plugin.session import SESSION, SessionReporter, request_of
+from planc_runtime.session.request import REQUEST_OPTION, SessionRequest
 from planc_vocabulary.limits import RUNS, STRETCH, Limit
 from planc_vocabulary.simulator_versions import VERSIONS
 
@@ -172,7 +172,7 @@ def _control(text: str) -> str:
 def pytest_configure(config: pytest.Config) -> None:
     if (reports := config.option.planc_reports) is not None:
         config.option.planc_reports = absolute_path(reports, config.invocation_params.dir)
-    config.pluginmanager.register(session := Session(config), SESSION)
+    config.pluginmanager.register(session := SessionReporter(config), SESSION)
     if index := request_of(config).index:
         from planc_runtime.pytest_plugin.keyword_shortcut import KeywordShortcut
 

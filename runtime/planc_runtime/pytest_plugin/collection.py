@@ -25,7 +25,7 @@ from planc_runtime.pytest_plugin.scenario_items import (
     title_of,
 )
 from planc_runtime.pytest_plugin.session import request_of
-from planc_runtime.session_request import JUNIT_VARIABLE, SessionRequest
+from planc_runtime.session.request import JUNIT_VARIABLE, SessionRequest
 from planc_vocabulary.failure_rates import rate_in
 from planc_vocabulary.format_versions import OutdatedModule, UnsupportedVersion
 from planc_vocabulary.module_header import generated_from
@@ -85,7 +85,7 @@ def pytest_make_collect_report(
     """Give a module of another version one error, whatever has stopped its import."""
     report = yield
     if report.failed and isinstance(collector, pytest.Module) and collector.path.suffix == ".py":
-        from planc_runtime.plan.module_version import require_current_text
+        from planc_runtime.plan.modules.module_version import require_current_text
 
         try:
             require_current_text(collector.path)
@@ -159,8 +159,8 @@ def _case(config: pytest.Config, declaration: ScenarioDeclaration, row: tuple[An
 
 
 def _case_id(row: Iterable[Any]) -> str:
-    from planc_runtime.plan.expr import Expr
-    from planc_runtime.plan.value_formatting import as_text
+    from planc_runtime.plan.expressions.expr import Expr
+    from planc_runtime.plan.values.value_formatting import as_text
 
     texts = (v.describe() if isinstance(v, Expr) else as_text(v) for v in row)
     return "-".join(text[:_LONGEST_ID] for text in texts)

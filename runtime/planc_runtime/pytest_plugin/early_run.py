@@ -1,6 +1,6 @@
 """The declared run of a scenario, which goes ahead in its own fork while the stress run lasts.
 
-It is a neighbour like any other run, with a seat and a guard. The scenario's fork adopts its
+It is a neighbour like any other run, with a tenancy and a guard. The scenario's fork adopts its
 result through `engine.run_ahead`, so whatever disturbs it counts for the whole scenario.
 """
 
@@ -18,7 +18,7 @@ from planc_host.private_folders import parent_of_private_folders, private_folder
 from planc_runtime.engine.run_ahead import RunAhead
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.pytest_plugin.forked_run import ForkedRun
-from planc_runtime.pytest_plugin.run_records import Departure
+from planc_runtime.pytest_plugin.run_records import GuardReport
 from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced, decode, encode
 
 
@@ -35,12 +35,12 @@ class EarlyRun:
     item: pytest.Function
     ahead: RunAhead
     fork: ForkedRun
-    seat: Path
-    leave: Callable[[], Departure]
+    tenancy: Path
+    leave: Callable[[], GuardReport]
     """Gives back its room on the host."""
     phase: str = Phase.BUILD
     began: float = field(default_factory=time.monotonic)
-    departure: Departure = field(default_factory=Departure)
+    guard_report: GuardReport = field(default_factory=GuardReport)
     waited: float = 0.0
     """The seconds in which it waited for a CPU."""
     _is_interrupted: bool = False
@@ -64,7 +64,7 @@ class EarlyRun:
                 yield line
         if (ending := self.fork.ending) is None:
             return
-        self.departure = self.leave()
+        self.guard_report = self.leave()
         self.waited = ending.cpu_wait * (time.monotonic() - self.began)
         self.ahead.note_end(ending.error, ending.output)
         if self.phase != Phase.ENDED:

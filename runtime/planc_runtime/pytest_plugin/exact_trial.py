@@ -13,9 +13,9 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.pytest_plugin.project_setup import has_project_plugins, setup_around
-from planc_runtime.pytest_plugin.session import SESSION, Session
+from planc_runtime.pytest_plugin.session import SESSION, SessionReporter
 from planc_runtime.results.progress_messages import PytestUnneeded, encode
-from planc_runtime.session_request import SessionRequest
+from planc_runtime.session.request import SessionRequest
 
 _ONCE_AND_HERE = {
     "keyword": "", "markexpr": "", "deselect": None, "numprocesses": 0, "reruns": 0,
@@ -51,5 +51,5 @@ def pytest_runtest_call(item: pytest.Item) -> None:
         return
     if _variables() == _BEFORE_PLUGINS:
         session = config.pluginmanager.get_plugin(SESSION)
-        assert isinstance(session, Session)
+        assert isinstance(session, SessionReporter)
         session.write_line(encode(PytestUnneeded()))

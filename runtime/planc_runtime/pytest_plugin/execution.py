@@ -37,7 +37,7 @@ from planc_runtime.pytest_plugin.scenario_items import (
 )
 from planc_runtime.pytest_plugin.session import (
     SESSION,
-    Session,
+    SessionReporter,
     names_backend,
     request_of,
     shared_folder_of_xdist,
@@ -325,9 +325,9 @@ def _on_backend(
     )
 
 
-def _session_of(item: pytest.Item) -> Session:
+def _session_of(item: pytest.Item) -> SessionReporter:
     session = item.config.pluginmanager.get_plugin(SESSION)
-    assert isinstance(session, Session)
+    assert isinstance(session, SessionReporter)
     return session
 
 
@@ -396,7 +396,7 @@ def pytest_runtest_makereport(
         is_row_marked=row_declaration(item) is not None,
     )._asdict()
     if report.failed and failure is not None:
-        from planc_runtime.debugger import DebuggerState
+        from planc_runtime.session.debugger import DebuggerState
 
         because = "\n".join(filter(None, (failure.because, unexcused)))
         report.longrepr = _representation(item, failure.model_copy(update={"because": because}))

@@ -29,7 +29,7 @@ from planc_runtime.pytest_plugin.execution import (
     secret_redactor,
     write_initial_summary,
 )
-from planc_runtime.pytest_plugin.session import Session
+from planc_runtime.pytest_plugin.session import SessionReporter
 from planc_runtime.results.summary import ScenarioSummary
 
 
@@ -51,7 +51,7 @@ class ForkedRun:
         self,
         item: pytest.Function,
         options: Options,
-        session: Session,
+        session: SessionReporter,
         variables: Mapping[str, str],
     ) -> None:
         self._folder = folder_of(item, options)

@@ -1,6 +1,6 @@
 """The further runs of a scenario, whose stacks take a part of the trials of its `explore together`.
 
-Each is a neighbour like any other run, with a seat and a guard, but it has no verdict of its own.
+Each is a neighbour like any other run, with a tenancy and a guard, but no verdict of its own.
 Only the logs of its nodes remain, in the scenario's folder.
 """
 
@@ -20,7 +20,7 @@ from planc_runtime.engine.stack_pool import StackEnd, StackPool, required_stacks
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.pytest_plugin.execution import folder_of
 from planc_runtime.pytest_plugin.forked_run import ForkedRun
-from planc_runtime.pytest_plugin.run_records import Departure
+from planc_runtime.pytest_plugin.run_records import GuardReport
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.scenario_facts import Feature
 
@@ -32,7 +32,7 @@ _MOST_STACKS = 8
 class _Stack:
     options: Options
     fork: ForkedRun
-    leave: Callable[[], Departure]
+    leave: Callable[[], GuardReport]
     """Gives back its room on the host."""
     is_interrupted: bool = False
 
@@ -80,7 +80,7 @@ class FurtherStacks:
         number = self._numbers.pop(0)
         return replace(self._options, stack_pool=self.pool, stack=number, progress=None)
 
-    def add(self, options: Options, fork: ForkedRun, leave: Callable[[], Departure]) -> None:
+    def add(self, options: Options, fork: ForkedRun, leave: Callable[[], GuardReport]) -> None:
         self._running.append(_Stack(options, fork, leave))
 
     def give_up(self) -> None:

@@ -15,7 +15,7 @@ import pytest
 
 from planc_runtime.pytest_plugin.collection import GeneratedModule, register_tag, title_keywords
 from planc_runtime.pytest_plugin.scenario_items import DECLARATION, CollectedTest, PlanInProject
-from planc_runtime.session_request import IndexedTest
+from planc_runtime.session.request import IndexedTest
 
 _COLLECTION_HOOKS = (
     "collect_directory", "collect_file", "collection", "collection_modifyitems", "collectreport",

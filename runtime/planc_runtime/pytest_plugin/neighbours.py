@@ -1,7 +1,7 @@
 """The rules on which real scenarios may run side by side, for the scheduler of a session.
 
 What a declaration tells is decided here. Everything else shows while a scenario runs, and
-`backend_support.seat` then keeps it from the neighbours.
+`backend_support.tenancy` then keeps it from the neighbours.
 """
 
 from __future__ import annotations
@@ -12,37 +12,37 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple, Self
 
-from planc_runtime.backend_support.seat import Seat
+from planc_runtime.backend_support.tenancy import Tenancy
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.usercode.dispatcher import is_unguarded
 from planc_runtime.engine.usercode.probe_function_listing import probe_functions
-from planc_runtime.plan.entities import Service
+from planc_runtime.plan.declarations.entities import Service
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
-from planc_runtime.pytest_plugin.run_records import Departure
+from planc_runtime.pytest_plugin.run_records import GuardReport
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.scenario_facts import Feature
 
 _THROTTLE = "throttle_cpu"
 
 
-class _Occupant(NamedTuple):
+class _Tenant(NamedTuple):
     plan: str
     builds: frozenset[Service]
 
 
 class Neighbours:
-    """The seats of one session. A reason is a clause that can follow "because"."""
+    """The tenancies of one session. A reason is a clause that can follow "because"."""
 
     def __init__(self) -> None:
-        self._folder = TemporaryDirectory(prefix="planc-seats-", ignore_cleanup_errors=True)
+        self._folder = TemporaryDirectory(prefix="planc-tenancies-", ignore_cleanup_errors=True)
         self._numbers = itertools.count()
-        self._occupants: dict[Path, _Occupant] = {}
+        self._tenants: dict[Path, _Tenant] = {}
         self._sharing: dict[str, str] = {}
         """The reason of each plan in which a scenario has needed the host."""
         self._logs: dict[str, dict[str, int]] = {}
-        """The `Seat.logs` of each plan's runs, since the last moment at which nothing ran."""
+        """The `Tenancy.logs` of each plan's runs, since the last moment at which nothing ran."""
 
     def __enter__(self) -> Self:
         return self
@@ -57,36 +57,38 @@ class Neighbours:
         return declared or self._sharing.get(declaration.plan.source)
 
     def admit(self, declaration: ScenarioDeclaration) -> Path | None:
-        """Return the value of `Options.seat`, or None if a running scenario must end first."""
-        occupant = _Occupant(declaration.plan.source, _builds(declaration))
+        """Return the value of `Options.tenancy`, or None if a running scenario must end first."""
+        tenant = _Tenant(declaration.plan.source, _builds(declaration))
         # Another build could replace a program that a running scenario starts again.
-        if any(each.builds != occupant.builds for each in self._occupants.values()):
+        if any(each.builds != tenant.builds for each in self._tenants.values()):
             return None
         name = str(next(self._numbers))
-        if (seat := Seat.take(Path(self._folder.name), name)) is None:
+        if (tenancy := Tenancy.take(Path(self._folder.name), name)) is None:
             return None
-        self._occupants[seat.folder] = occupant
-        return seat.folder
+        self._tenants[tenancy.folder] = tenant
+        return tenancy.folder
 
-    def departure_so_far(self, seat: Path) -> Departure:
-        return Departure.of(Seat(seat), {})
+    def guard_report_so_far(self, tenancy: Path) -> GuardReport:
+        return GuardReport.of(Tenancy(tenancy), {})
 
-    def leave(self, seat: Path) -> Departure:
-        """Free the seat of a run whose processes have all ended."""
-        own, plan = Seat(seat), self._occupants[seat].plan
-        departure = Departure.of(own, self._logs_of(plan))
-        del self._occupants[seat]
+    def leave(self, tenancy: Path) -> GuardReport:
+        """Free the tenancy of a run whose processes have all ended."""
+        own, plan = Tenancy(tenancy), self._tenants[tenancy].plan
+        guard_report = GuardReport.of(own, self._logs_of(plan))
+        del self._tenants[tenancy]
         own.leave()
-        if not self._occupants:
+        if not self._tenants:
             self._logs.clear()
-        if departure.reason is not None:
-            self._sharing.setdefault(plan, departure.reason)
-        return departure
+        if guard_report.reason is not None:
+            self._sharing.setdefault(plan, guard_report.reason)
+        return guard_report
 
     def _logs_of(self, plan: str) -> dict[str, int]:
         logs = self._logs.setdefault(plan, {})
-        for seat in (seat for seat, each in self._occupants.items() if each.plan == plan):
-            logs |= {path: min(at, logs.get(path, at)) for path, at in Seat(seat).logs().items()}
+        for tenancy in (tenancy for tenancy, each in self._tenants.items() if each.plan == plan):
+            logs |= {
+                path: min(at, logs.get(path, at)) for path, at in Tenancy(tenancy).logs().items()
+            }
         return logs
 
 

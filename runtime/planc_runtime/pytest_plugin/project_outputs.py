@@ -12,7 +12,7 @@ from collections.abc import Generator
 
 import pytest
 
-from planc_runtime.session_request import REQUEST_OPTION
+from planc_runtime.session.request import REQUEST_OPTION
 
 
 def is_started_by_planc(config: pytest.Config) -> bool:

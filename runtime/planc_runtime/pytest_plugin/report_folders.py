@@ -55,6 +55,6 @@ def _configured_in(root: Path) -> Path:
 @lru_cache
 def settings_of(root: Path) -> Mapping[str, Any]:
     """Return the settings of a project, which stay the same during a session."""
-    from planc_runtime.project_settings import read_settings
+    from planc_runtime.session.project_settings import read_settings
 
     return read_settings(root)

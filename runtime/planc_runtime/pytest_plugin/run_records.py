@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from planc_host.written_files.changes import discard_listed, move_listed
 from planc_runtime.backend_support.file_reads import may_have_been_read
-from planc_runtime.backend_support.seat import Cause, Seat
+from planc_runtime.backend_support.tenancy import Cause, Tenancy
 from planc_runtime.engine.options import Options
 from planc_runtime.history.verdict import Result
 from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -19,7 +19,7 @@ from planc_runtime.results.verdict_rule import Ending, set_verdict
 from planc_vocabulary.result_kinds import ResultKind, Routine
 
 
-class Departure(NamedTuple):
+class GuardReport(NamedTuple):
     """What the guard has seen of a run."""
 
     reason: str | None = None
@@ -32,26 +32,26 @@ class Departure(NamedTuple):
     """Why the run may have shared a file all the same."""
 
     @classmethod
-    def of(cls, seat: Seat, logs: Mapping[str, int]) -> Departure:
+    def of(cls, tenancy: Tenancy, logs: Mapping[str, int]) -> GuardReport:
         """Sum up a run whose processes have ended, given the `logs` that it may have shared."""
-        found = cls(seat.need, seat.cause, seat.has_early_violation, seat.interruptible)
-        if not seat.was_accompanied:
+        found = cls(tenancy.need, tenancy.cause, tenancy.has_early_violation, tenancy.interruptible)
+        if not tenancy.was_accompanied:
             return found
         for path, last_read in logs.items():
             if may_have_been_read(path, last_read):
                 # The log was shared from the start, so it may explain any violation.
                 return cls(f"{path} is read back, and scenarios would share it", Cause.CONFLICT)
-        return found._replace(unseen=seat.unseen)
+        return found._replace(unseen=tenancy.unseen)
 
     @property
     def is_void(self) -> bool:
         """Whether the run need not be awaited."""
         return self.cause is not None and not self.has_early_violation
 
-    def joined(self, other: Departure) -> Departure:
+    def joined(self, other: GuardReport) -> GuardReport:
         """Sum up two runs of one scenario. An eviction of either is one of the scenario."""
         evicted = other if other.cause and not self.cause else self
-        return Departure(
+        return GuardReport(
             evicted.reason,
             evicted.cause,
             self.has_early_violation or other.has_early_violation,
@@ -77,38 +77,38 @@ class RunRecord:
         return (summary := self.summary) is not None and summary.verdict in failures
 
     def discard_if_evicted(
-        self, departure: Departure, declaration: ScenarioDeclaration, options: Options
+        self, guard_report: GuardReport, declaration: ScenarioDeclaration, options: Options
     ) -> bool:
         """Discard a run that the guard has stopped, unless it counts. Return whether it was."""
-        if departure.cause is None or departure.reason is None:
+        if guard_report.cause is None or guard_report.reason is None:
             return False
         summary, is_marked = self.summary, bool(declaration.xfail) or options.has_xfail_mark
         is_repeated = is_repeated_alone(
             summary.verdict if summary else ScenarioVerdict.INTERRUPTED,
             Disturbance.EVICTED,
-            is_certain=departure.has_early_violation,
+            is_certain=guard_report.has_early_violation,
             is_known_bug=is_marked and not options.ignore_xfail,
         )
         if is_repeated:
-            self.discard(departure.reason, was_killed=not departure.has_early_violation)
+            self.discard(guard_report.reason, was_killed=not guard_report.has_early_violation)
         return is_repeated
 
-    def annotate(self, departure: Departure, eviction: str | None) -> None:
+    def annotate(self, guard_report: GuardReport, eviction: str | None) -> None:
         """Add what the guard knows to a run that counts. `eviction` ended the run before it."""
-        if eviction and not departure.reason:
+        if eviction and not guard_report.reason:
             self.doubt_pass(eviction)
-        if departure.cause:
-            self.remark(f"after the first violation, planc stopped it: {departure.reason}")
-        if departure.interruptible and self.has_failed:
+        if guard_report.cause:
+            self.remark(f"after the first violation, planc stopped it: {guard_report.reason}")
+        if guard_report.interruptible and self.has_failed:
             self.remark(
                 Routine(
-                    f"{departure.interruptible}, so planc's watch over shared files may have made "
-                    "a system call fail with EINTR; `-n 1` runs without that watch"
+                    f"{guard_report.interruptible}, so planc's watch over shared files may have "
+                    "made a system call fail with EINTR; `-n 1` runs without that watch"
                 )
             )
-        if departure.unseen and self.has_failed:
+        if guard_report.unseen and self.has_failed:
             self.remark(
-                f"it may have shared a file with other scenarios, because {departure.unseen}; "
+                f"it may have shared a file with other scenarios, because {guard_report.unseen}; "
                 "`-n 1` runs one at a time"
             )
 

@@ -121,7 +121,7 @@ def title_of(item: pytest.Item, declaration: ScenarioDeclaration) -> str:
     from planc_runtime.engine.nodes.template_rendering import render_template
     from planc_runtime.errors import PlancError
     from planc_runtime.plan.scenario import with_cluster_names
-    from planc_runtime.plan.scope import Scope
+    from planc_runtime.plan.values.scope import Scope
 
     try:
         return render_template(title, Scope(with_cluster_names(parameters_of(item))))

@@ -40,7 +40,7 @@ from planc_host.host_load import HostLoad
 from planc_host.startup_tuning import resume_collections
 from planc_host.system_calls.resources import usable_cpus
 from planc_host.temporary_folders import parent_of_tmpdirs, run_tmpdir
-from planc_runtime.backend_support.seat import Cause
+from planc_runtime.backend_support.tenancy import Cause
 from planc_runtime.backends.catalog import BUILT_IN, traits_of
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE
@@ -61,13 +61,13 @@ from planc_runtime.pytest_plugin.further_stacks import FurtherStacks, may_divide
 from planc_runtime.pytest_plugin.load_demand import Activity, LoadDemand
 from planc_runtime.pytest_plugin.neighbours import Neighbours
 from planc_runtime.pytest_plugin.project_setup import setup_around
-from planc_runtime.pytest_plugin.run_records import Departure, RunRecord
+from planc_runtime.pytest_plugin.run_records import GuardReport, RunRecord
 from planc_runtime.pytest_plugin.scenario_items import declaration_of, may_be_skipped, title_of
-from planc_runtime.pytest_plugin.session import Session
+from planc_runtime.pytest_plugin.session import SessionReporter
 from planc_runtime.pytest_plugin.starved_runs import have_competed, lack_of_cpu
 from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced, decode
 from planc_runtime.results.summary import ScenarioSummary
-from planc_runtime.session_request import TMPDIR_VARIABLE
+from planc_runtime.session.request import TMPDIR_VARIABLE
 from planc_vocabulary.backend_choice import is_allowed
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_facts import Feature
@@ -79,7 +79,7 @@ class _Run:
     item: pytest.Function
     fork: ForkedRun
     slot: Slot
-    seat: Path
+    tenancy: Path
     resources: ExitStack
     stacks: FurtherStacks | None
     ahead: RunAhead | None
@@ -119,7 +119,7 @@ class _Run:
 
 
 class Scheduler:
-    def __init__(self, session: Session, items: Sequence[pytest.Item]) -> None:
+    def __init__(self, session: SessionReporter, items: Sequence[pytest.Item]) -> None:
         self.is_interrupted = False
         self._session = session
         self._position = {item: index for index, item in enumerate(items)}.__getitem__
@@ -240,7 +240,7 @@ class Scheduler:
         assert isinstance(item, pytest.Function)
         if not self._has_room(item):
             return False
-        if (seat := self._neighbours.admit(imported_declaration(item))) is None:
+        if (tenancy := self._neighbours.admit(imported_declaration(item))) is None:
             return False
         options, folder = _options(item), folder_of(item)
         resources = self._resources.enter_context(ExitStack())
@@ -250,11 +250,11 @@ class Scheduler:
         stacks = FurtherStacks(item, options, resources) if is_divided else None
         ahead = open_run_ahead(folder, resources) if _has_two_runs(item) and not is_alone else None
         self._session.pytest_runtest_logstart(item.nodeid)
-        own = replace(options, seat=seat, stack_pool=stacks.pool if stacks else None)
+        own = replace(options, tenancy=tenancy, stack_pool=stacks.pool if stacks else None)
         own = replace(own, run_ahead=ahead)
         fork = self._fork(item, own, resources)
         slot = self._admission.admit()
-        run = _Run(item, fork, slot, seat, resources, stacks, ahead, list(self._running))
+        run = _Run(item, fork, slot, tenancy, resources, stacks, ahead, list(self._running))
         for each in self._running:
             each.neighbours.append(run)
         self._running.append(run)
@@ -268,17 +268,17 @@ class Scheduler:
                 continue
             if not self._has_room(item):
                 return False
-            if (seat := self._neighbours.admit(imported_declaration(item))) is None:
+            if (tenancy := self._neighbours.admit(imported_declaration(item))) is None:
                 return False
             if not ahead.take():
-                self._neighbours.leave(seat)
+                self._neighbours.leave(tenancy)
                 continue
             options = replace(
-                _options(item), seat=seat, fallbacks=(), run_ahead=ahead, is_ahead=True
+                _options(item), tenancy=tenancy, fallbacks=(), run_ahead=ahead, is_ahead=True
             )
             fork = self._fork(item, options, run.resources)
-            leave = partial(self._leave, seat, self._admission.admit())
-            run.early = EarlyRun(item, ahead, fork, seat, leave)
+            leave = partial(self._leave, tenancy, self._admission.admit())
+            run.early = EarlyRun(item, ahead, fork, tenancy, leave)
             return True
         return False
 
@@ -288,12 +288,12 @@ class Scheduler:
                 continue
             if required_stacks() is None and not self._has_room_for_stack(run):
                 return False
-            if (seat := self._neighbours.admit(imported_declaration(run.item))) is None:
+            if (tenancy := self._neighbours.admit(imported_declaration(run.item))) is None:
                 run.stacks.give_up()
                 continue
-            options = replace(run.stacks.next_options(), seat=seat)
+            options = replace(run.stacks.next_options(), tenancy=tenancy)
             fork = self._fork(run.item, options, run.resources)
-            run.stacks.add(options, fork, partial(self._leave, seat, self._admission.admit()))
+            run.stacks.add(options, fork, partial(self._leave, tenancy, self._admission.admit()))
             return True
         return False
 
@@ -305,9 +305,9 @@ class Scheduler:
             return False
         return self._has_room(run.item)
 
-    def _leave(self, seat: Path, slot: Slot) -> Departure:
+    def _leave(self, tenancy: Path, slot: Slot) -> GuardReport:
         self._admission.release(slot)
-        return self._neighbours.leave(seat)
+        return self._neighbours.leave(tenancy)
 
     def _has_room(self, item: pytest.Function) -> bool:
         running, further = self._activities(), _activity(item)
@@ -372,11 +372,11 @@ class Scheduler:
                 early.interrupt()
 
     def _is_void(self, run: _Run) -> bool:
-        so_far, early = self._neighbours.departure_so_far, run.early
+        so_far, early = self._neighbours.guard_report_so_far, run.early
         if early is None:
-            return so_far(run.seat).is_void
-        of_early = so_far(early.seat) if early.is_running else early.departure
-        return so_far(run.seat).joined(of_early).is_void
+            return so_far(run.tenancy).is_void
+        of_early = so_far(early.tenancy) if early.is_running else early.guard_report
+        return so_far(run.tenancy).joined(of_early).is_void
 
     def _relay_progress(self) -> None:
         active, poll = [each for each in self._running if each.fork.ending is None], select.poll()
@@ -405,25 +405,25 @@ class Scheduler:
         self._running.remove(run)
         if run.stacks is not None:
             run.stacks.keep_logs()
-        departure, summary = self._neighbours.leave(run.seat), record.summary
+        guard_report, summary = self._neighbours.leave(run.tenancy), record.summary
         run.waited, cpu_wait = ending.cpu_wait * summary.wall if summary else 0.0, ending.cpu_wait
         if run.early is not None:
-            departure = departure.joined(run.early.departure)
+            guard_report = guard_report.joined(run.early.guard_report)
             cpu_wait = max(cpu_wait, run.early.counted_wait)
         eviction = self._evictions.pop(item, None)
         reasons = summary.reasons if summary else []
-        if departure.reason:
-            self._say(f"{_name(item)} runs alone, because {departure.reason}")
+        if guard_report.reason:
+            self._say(f"{_name(item)} runs alone, because {guard_report.reason}")
         if run.void_because:
-            was_killed = departure.cause is not None and not departure.has_early_violation
+            was_killed = guard_report.cause is not None and not guard_report.has_early_violation
             self._discard(item, run.void_because, was_killed=was_killed)
-        elif record.discard_if_evicted(departure, imported_declaration(item), _options(item)):
-            self._repeat(item, departure)
+        elif record.discard_if_evicted(guard_report, imported_declaration(item), _options(item)):
+            self._repeat(item, guard_report)
         elif run.neighbours and any(each.kind is ResultKind.OLD_OUTPUT for each in reasons):
             self._discard(item, "another scenario may have opened the old output of its build")
             self._repeated_alone.add(item)
         else:
-            record.annotate(departure, eviction)
+            record.annotate(guard_report, eviction)
             is_judged = (run.neighbours or run.early) and not (
                 ending.error or ending.is_interrupted
             )
@@ -436,12 +436,12 @@ class Scheduler:
         self._admission.release(run.slot)
         run.resources.close()
 
-    def _repeat(self, item: pytest.Function, departure: Departure) -> None:
-        assert departure.reason is not None
+    def _repeat(self, item: pytest.Function, guard_report: GuardReport) -> None:
+        assert guard_report.reason is not None
         self._void_after(item)
         self._session.expect_restart(item)
-        if departure.cause is Cause.NEEDS_HOST:
-            self._evictions[item] = departure.reason
+        if guard_report.cause is Cause.NEEDS_HOST:
+            self._evictions[item] = guard_report.reason
         else:
             self._repeated_alone.add(item)
 

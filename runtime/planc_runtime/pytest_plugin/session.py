@@ -18,8 +18,8 @@ from planc_host import optional_parts
 from planc_host.held_stops import terminating_as_interrupt
 from planc_host.system_calls.descriptors import descriptor_of_parent
 from planc_host.text_sanitizer import sanitize
-from planc_runtime import parent_watchdog
 from planc_runtime.errors import PlancError
+from planc_runtime.pytest_plugin import parent_watchdog
 from planc_runtime.pytest_plugin.duplicates import remove_duplicates
 from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc
 from planc_runtime.pytest_plugin.report_folders import plan_of, report_folders, settings_of
@@ -33,7 +33,7 @@ from planc_runtime.pytest_plugin.scenario_items import (
     title_of,
 )
 from planc_runtime.results import progress_messages
-from planc_runtime.session_request import TERMINAL_VARIABLE, SessionRequest
+from planc_runtime.session.request import TERMINAL_VARIABLE, SessionRequest
 
 if TYPE_CHECKING:
     from planc_host.report_dir_lock import ReportDir
@@ -42,7 +42,7 @@ if TYPE_CHECKING:
     from planc_runtime.pytest_plugin.run_history import RunHistory
 
 SESSION = "planc-session"
-"""The name under which `Session` is registered with pytest's plug-in manager."""
+"""The name under which `SessionReporter` is registered with pytest's plug-in manager."""
 _COLLECTED = "planc_collected"
 """The key of the file in which a pytest-xdist worker passes on the scenarios that it collected."""
 _SHARED = "planc_shared"
@@ -101,7 +101,7 @@ def shared_folder_of_xdist(config: pytest.Config) -> str | None:
     return str(folder) if folder and os.path.isdir(folder) else None
 
 
-class Session:
+class SessionReporter:
     """Writes progress and reports. Under pytest-xdist, only the controller does either."""
 
     def __init__(self, config: pytest.Config) -> None:
@@ -155,7 +155,7 @@ class Session:
     def pytest_sessionstart(self, session: pytest.Session) -> None:
         self._session = session
         if not self._is_xdist_worker and TERMINAL_VARIABLE in os.environ:
-            from planc_runtime.debugger import DebuggerState
+            from planc_runtime.session.debugger import DebuggerState
 
             DebuggerState.request_terminal = lambda: self._emit(
                 progress_messages.TerminalRequested()

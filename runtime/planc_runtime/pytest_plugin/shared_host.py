@@ -1,9 +1,9 @@
 """The guard of shared files for scenarios that separate processes run at the same time.
 
 Those are the xdist workers, and the sessions of `planc hunt` and `planc mutate`. No scheduler
-knows all of them, so each takes a seat in a folder that they share. For example, a scenario whose
-node opens `data.db` in the project is stopped before that, and repeats itself when the others have
-ended. The runs of its plan then take turns, until one of them has not needed the host.
+knows all of them, so each takes a tenancy in a folder that they share. For example, a scenario
+whose node opens `data.db` in the project is stopped before that, and repeats itself when the others
+have ended. The runs of its plan then take turns, until one of them has not needed the host.
 """
 
 from __future__ import annotations
@@ -17,16 +17,16 @@ from typing import Any
 
 from planc_host.shared_folder import SharedFolder, Sharing
 from planc_host.temporary_folders import run_tmpdir
-from planc_runtime.backend_support.seat import Cause, Seat
+from planc_runtime.backend_support.tenancy import Cause, Tenancy
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
 from planc_runtime.engine.scenario_folder import scenario_folder
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.pytest_plugin.exclusive_lock import host_lock
-from planc_runtime.pytest_plugin.run_records import Departure, RunRecord
+from planc_runtime.pytest_plugin.run_records import GuardReport, RunRecord
 from planc_runtime.results.summary import ScenarioSummary
-from planc_runtime.session_request import TMPDIR_VARIABLE
+from planc_runtime.session.request import TMPDIR_VARIABLE
 
 _UNGUARDED_MODULE = (
     "planc did not check whether scenarios that ran at the same time shared a file, because the "
@@ -90,7 +90,7 @@ class _GuardedRun:
         summary, own = None, self._shared.path
         try:
             while summary is None:
-                # The lock of the project is void if that is read-only, so the seats have their own.
+                # The lock of a read-only project is void, so the tenancies have their own.
                 with host_lock(own, exclusive=False), host_lock(root, exclusive=False):
                     summary = self._beside_others()
                 if summary is None and self._sharing is not Sharing.UNGUARDED:
@@ -108,50 +108,52 @@ class _GuardedRun:
         """Return None if the scenario could not begin, or was evicted."""
         if self._sharing is Sharing.UNGUARDED:
             summary = self._run(None)
-            self._record.annotate(Departure(unseen="frequent signals prevent planc's watch"), None)
+            self._record.annotate(
+                GuardReport(unseen="frequent signals prevent planc's watch"), None
+            )
             return summary
-        if self._sharing is Sharing.GUARDED and (seat := self._take_seat()):
-            return self._guarded(seat)
+        if self._sharing is Sharing.GUARDED and (tenancy := self._take_tenancy()):
+            return self._guarded(tenancy)
         return None
 
     def _alone(self) -> ScenarioSummary | None:
-        # A killed session may have left its seat, which would evict this run for ever.
-        Seat.remove_all(self._shared.path)
+        # A killed session may have left its tenancy, which would evict this run for ever.
+        Tenancy.remove_all(self._shared.path)
         needs_guard = self._sharing in (Sharing.GUARDED, Sharing.ALONE_FOR_NOW)
-        if needs_guard and (seat := self._take_seat()):
-            return self._guarded(seat)
+        if needs_guard and (tenancy := self._take_tenancy()):
+            return self._guarded(tenancy)
         return self._run(None)
 
-    def _take_seat(self) -> Seat | None:
-        return Seat.take(self._shared.path, os.urandom(8).hex(), is_tolerant=True)
+    def _take_tenancy(self) -> Tenancy | None:
+        return Tenancy.take(self._shared.path, os.urandom(8).hex(), is_tolerant=True)
 
-    def _guarded(self, seat: Seat) -> ScenarioSummary | None:
+    def _guarded(self, tenancy: Tenancy) -> ScenarioSummary | None:
         try:
-            summary = self._run(seat.folder)
-            departure, subject = Departure.of(seat, seat.logs()), seat.subject or ""
+            summary = self._run(tenancy.folder)
+            guard_report, subject = GuardReport.of(tenancy, tenancy.logs()), tenancy.subject or ""
         finally:
-            seat.leave()
-        if self._record.discard_if_evicted(departure, self._declaration, self._options):
-            self._prepare(departure, subject)
+            tenancy.leave()
+        if self._record.discard_if_evicted(guard_report, self._declaration, self._options):
+            self._prepare(guard_report, subject)
             return None
         # Another repetition may have created what this one was about to, such as a cache.
         is_explained = self._shared.has_need(self._subject)
-        self._record.annotate(departure, None if is_explained else self._eviction)
-        if departure.reason:
+        self._record.annotate(guard_report, None if is_explained else self._eviction)
+        if guard_report.reason:
             self._shared.note_need(subject)
-            self._note(Sharing.ALONE_FOR_NOW, departure.reason)
+            self._note(Sharing.ALONE_FOR_NOW, guard_report.reason)
         elif self._sharing is Sharing.ALONE_FOR_NOW:
             self._shared.note(self._plan, Sharing.GUARDED)
         return summary
 
-    def _prepare(self, departure: Departure, subject: str) -> None:
-        assert departure.reason is not None
-        if departure.cause is Cause.NEEDS_HOST:
-            self._eviction, self._subject = departure.reason, subject
-        elif departure.cause is Cause.SIGNALS and self._sharing is not Sharing.ALONE_FOR_NOW:
-            self._note(Sharing.UNGUARDED, departure.reason)
+    def _prepare(self, guard_report: GuardReport, subject: str) -> None:
+        assert guard_report.reason is not None
+        if guard_report.cause is Cause.NEEDS_HOST:
+            self._eviction, self._subject = guard_report.reason, subject
+        elif guard_report.cause is Cause.SIGNALS and self._sharing is not Sharing.ALONE_FOR_NOW:
+            self._note(Sharing.UNGUARDED, guard_report.reason)
         else:
-            self._note(Sharing.ALONE, departure.reason)
+            self._note(Sharing.ALONE, guard_report.reason)
         if (journal := self._options.strategy.journal) and self._journal is not None:
             # The end of an evicted node is no result of a failure point.
             journal.write_bytes(self._journal)
@@ -165,8 +167,8 @@ class _GuardedRun:
         if (progress := self._options.progress) is not None:
             progress({"kind": "image", "text": f"{effect}, because {reason}", "milestone": True})
 
-    def _run(self, seat: Path | None) -> ScenarioSummary:
-        options = replace(self._options, seat=seat)
+    def _run(self, tenancy: Path | None) -> ScenarioSummary:
+        options = replace(self._options, tenancy=tenancy)
         with _own_tmpdir(self._shared.path if options.backend == "local" else None):
             return run_scenario(self._declaration, self._parameters, options, self._test)[0]
 

@@ -19,7 +19,7 @@ from planc_host.system_calls.resources import idle_cpus
 from planc_runtime.pytest_plugin.execution import RESULT_AHEAD
 from planc_runtime.pytest_plugin.project_setup import has_own_loop
 from planc_runtime.pytest_plugin.scenario_items import declaration_of
-from planc_runtime.pytest_plugin.session import Session, request_of
+from planc_runtime.pytest_plugin.session import SessionReporter, request_of
 from planc_vocabulary.scenario_facts import Feature
 
 if TYPE_CHECKING:
@@ -33,7 +33,7 @@ _WORTH_A_FORK = 10.0
 
 
 class SideBySide:
-    def __init__(self, session: Session) -> None:
+    def __init__(self, session: SessionReporter) -> None:
         self._session = session
         self._scheduler: Scheduler | None = None
         self._lanes: SimulationLanes | None = None

@@ -31,7 +31,6 @@ from planc_host.startup_tuning import resume_collections
 from planc_host.system_calls.processes import STOP_SIGNALS
 from planc_host.written_files.changes import discard_listed
 from planc_runtime.backends.sim.backend import SimBackend
-from planc_runtime.lanes import Lane
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_runtime.pytest_plugin.execution import (
     RESULT_AHEAD,
@@ -42,8 +41,9 @@ from planc_runtime.pytest_plugin.execution import (
 from planc_runtime.pytest_plugin.forked_run import fork, run_capturing
 from planc_runtime.pytest_plugin.project_setup import setup_around
 from planc_runtime.pytest_plugin.scenario_items import declaration_of, may_be_skipped
-from planc_runtime.pytest_plugin.session import Session
+from planc_runtime.pytest_plugin.session import SessionReporter
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_runtime.session.lanes import Lane
 from planc_vocabulary.scenario_facts import Feature
 
 _TICKET = struct.Struct("=I")
@@ -60,7 +60,7 @@ class _Lane:
 
 
 class SimulationLanes:
-    def __init__(self, session: Session, items: Sequence[pytest.Item]) -> None:
+    def __init__(self, session: SessionReporter, items: Sequence[pytest.Item]) -> None:
         self._session = session
         self._items: list[pytest.Function] = []
         for item in items:

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.plan.entities import Plan
+from planc_runtime.plan.declarations.entities import Plan
 from planc_runtime.plan.sourcemap import project_root
 from planc_runtime.pytest_plugin.scenario_items import (
     DECLARATION,

@@ -1,7 +1,7 @@
 """The one definition of what a trial at a failure point does.
 
 A cluster that many trials share executes these steps (`engine.points.point_probe`), and the hunt
-prints them as a plan (`planc.optional.hunt.points.scripts`), for a trial with its own cluster and
+prints them as a plan (`planc.hunt.points.scripts`), for a trial with its own cluster and
 for a finding. A finding therefore does what the trial did.
 """
 

@@ -12,7 +12,7 @@ from contextvars import Context
 from typing import Any
 
 from planc_runtime.history.history import History
-from planc_runtime.interfaces.client import Connection, ReturnsHome
+from planc_runtime.interfaces.client import Connection, FailsBack
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.fault_state import FaultReader
 from planc_runtime.workloads.load_client import Client, LoadContext, LoadStats, Scheduler
@@ -56,7 +56,7 @@ async def drive(
     processes: Iterator[int],
     seconds: float | None,
     until: asyncio.Future[float] | None = None,
-    homings: Sequence[ReturnsHome | None] = (),
+    failbacks: Sequence[FailsBack | None] = (),
     sender: Sender = AS_DECLARED,
     faults: FaultReader | None = None,
     beside: Callable[[LoadContext], Coroutine[Any, Any, None]] | None = None,
@@ -64,8 +64,8 @@ async def drive(
     """Run a workload for a number of seconds or until its operation limit, and return its counters.
 
     It ends early when `until` completes; that future's result is the end time on `clock`.
-    `connections`, `hosts` and any `homings` have one entry per client, and each client's operations
-    run in the context of its host. `values` and `processes` are counters that all workloads of a
+    `connections`, `hosts` and any `failbacks` have one entry per client, whose operations run in
+    the context of its host. `values` and `processes` are counters that all workloads of a
     scenario share. Operations in flight at the end are awaited until they complete or time out.
     `beside` may send further operations from the same generator, and must end with the load.
     """
@@ -75,8 +75,8 @@ async def drive(
         arguments = sender.generator(spec, rng, values, clock, faults, spec.operations_in(seconds))
         run = LoadContext(spec, history.columns, clock, arguments, processes, load, tasks, done)
         scheduler = sender.scheduler(run, faults)
-        seats = zip(connections, hosts, homings or [None] * len(hosts), strict=True)
-        clients = [sender.client(run, scheduler, *seat) for seat in seats]
+        placements = zip(connections, hosts, failbacks or [None] * len(hosts), strict=True)
+        clients = [sender.client(run, scheduler, *each) for each in placements]
         began = clock()
         scheduler.begin(clients, math.inf if seconds is None else began + seconds)
         if beside is not None:

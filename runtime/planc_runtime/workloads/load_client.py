@@ -21,10 +21,10 @@ from planc_runtime.history.columnar_buffer import Columns, Completion
 from planc_runtime.history.spilled_values import SPILL_SIZE
 from planc_runtime.interfaces.client import (
     Connection,
+    FailsBack,
     FastSender,
     HasFastPath,
     Reply,
-    ReturnsHome,
     RunsFlows,
 )
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -160,7 +160,7 @@ class Client:
         "_connection",
         "_end",
         "_ending",
-        "_homing",
+        "_failback",
         "_host",
         "_index",
         "_needs_replies",
@@ -182,13 +182,13 @@ class Client:
         scheduler: Scheduler,
         connection: Connection,
         host: Context,
-        homing: ReturnsHome | None = None,
+        failback: FailsBack | None = None,
     ) -> None:
         self._run = run
         self._scheduler = scheduler
         self._connection = connection
         self._host = host
-        self._homing = homing
+        self._failback = failback
         self._attend_at = inf
         self._process = next(run.processes)
         self._op: GeneratedOperation
@@ -243,18 +243,18 @@ class Client:
 
     def send_next(self, intended: float, now: float, choose: Choose | None = None) -> None:
         """Send an operation and record it."""
-        if self._homing is not None:
-            self._return_home(self._homing, now)
+        if self._failback is not None:
+            self._fail_back(self._failback, now)
         process = self._process
         kind, args = self._op = (choose or self._next)(process)
         self._index = self._begin(kind.invocation, process, args, intended, now)
         self._run.load.sent += 1
         self._send(kind.name, args, now)
 
-    def _return_home(self, homing: ReturnsHome, now: float) -> None:
+    def _fail_back(self, failback: FailsBack, now: float) -> None:
         """Go back to a recovered node as a new session, since a sticky one would have stayed."""
         self._attend_at = now + ATTENTION
-        if homing.go_home():
+        if failback.fail_back():
             shapes = self._run.spec.operations.values()
             if all(_IDENTITY.isdisjoint(shape.meaning.roles) for shape in shapes):
                 self._renew_process()

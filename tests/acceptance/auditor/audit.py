@@ -27,7 +27,7 @@ _RULES = {
 """The rule for each form of a line. The first that matches gets the groups of its pattern."""
 
 
-class Entry(NamedTuple):
+class AuditEntry(NamedTuple):
     folder: Path
     line: str
     text: str
@@ -42,10 +42,10 @@ class Audit:
     """The passes of some runs. A passed scenario counts as one more line."""
 
     runs: int = 0
-    confirmed: list[Entry] = field(default_factory=list)
-    excused: list[Entry] = field(default_factory=list)
-    contradicted: list[Entry] = field(default_factory=list)
-    not_audited: list[Entry] = field(default_factory=list)
+    confirmed: list[AuditEntry] = field(default_factory=list)
+    excused: list[AuditEntry] = field(default_factory=list)
+    contradicted: list[AuditEntry] = field(default_factory=list)
+    not_audited: list[AuditEntry] = field(default_factory=list)
 
     def __str__(self):
         return (
@@ -86,13 +86,13 @@ def _audit_run(record, found):
         return  # The results of a control are those of a defect that is not in the record.
     found.runs += 1
     for result, event in _passes(record):
-        entry = Entry(record.folder, result["line"], " ".join(result["text"].split()))
+        entry = AuditEntry(record.folder, result["line"], " ".join(result["text"].split()))
         try:
             found.add(entry, _contradictions(Pass(record, result, event)), printed_excuses(result))
         except CannotAudit as reason:
             found.not_audited.append(entry._replace(remark=str(reason)))
     if summary["verdict"] == "passed":
-        entry = Entry(record.folder, summary["line"], f'scenario "{summary["title"]}"')
+        entry = AuditEntry(record.folder, summary["line"], f'scenario "{summary["title"]}"')
         contradictions = [each for rule in scenarios.RULES for each in rule(record)]
         found.add(entry, contradictions, printed_excuses(summary, *summary["expectations"]))
 

@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from planc.cli.main import main
-from planc.optional.init.system_project import starters
+from planc.init.system_project import starters
 
 from .conftest import ROOT, commit, make_repository
 from .workflow import Action

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import json
-import json
 import re
 from pathlib import Path
 
 import pytest
 from tests.acceptance.ground_truth.runner import run_plan
 
-from planc_runtime import recheck
+from planc_runtime.recheck import command as recheck
 from planc_runtime.results.summary import ScenarioSummary
 
 pytestmark = pytest.mark.process

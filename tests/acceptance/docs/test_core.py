@@ -11,8 +11,8 @@ from collections.abc import Iterator
 import pytest
 from markdown_it import MarkdownIt
 
-from planc.optional.cli.verbs.init import starter_files
-from planc.optional.init.system_project import starters
+from planc.cli.verbs.init import starter_files
+from planc.init.system_project import starters
 from planc_grammar.core import CORE, EXTENSIONS
 from planc_grammar.keywords import load_keywords
 from support.core_keywords import keywords_in, keywords_in_fragment

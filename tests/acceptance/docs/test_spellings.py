@@ -55,9 +55,7 @@ def test_the_other_pages_use_only_preferred_spellings() -> None:
     assert found == []
 
 
-@pytest.mark.parametrize(
-    "folder", ["plans", "runtime/planc_libraries", "compiler/planc/optional/cli/starter"]
-)
+@pytest.mark.parametrize("folder", ["plans", "runtime/planc_libraries", "compiler/planc/init/demo"])
 def test_the_examples_use_only_preferred_spellings(folder: str) -> None:
     root = ROOT / folder if (ROOT / folder / "planc.yaml").exists() else ROOT
     plans = [

@@ -9,21 +9,15 @@ from functools import cache
 from pathlib import Path
 
 ROOT = Path(__file__).parents[3]
+_JUDGING = ("engine", "faults", "checkers", "detection_power", "history", "plan")
+_ON_THE_ENGINE = ("hunt", "live", "races", "suites")
 PACKAGES = [
-    *(
-        ROOT / "runtime" / "planc_runtime" / name
-        for name in ("engine", "faults", "checkers", "detection_power", "history", "plan")
-    ),
-    *(
-        ROOT / "runtime" / "planc_runtime" / "optional" / name
-        for name in ("compose", "hold", "overlaps", "points", "suites")
-    ),
+    *(ROOT / "runtime" / "planc_runtime" / name for name in (*_JUDGING, *_ON_THE_ENGINE)),
     ROOT / "compiler" / "planc" / "execution" / "gates",
 ]
 FILES = [
-    ROOT / "runtime" / "planc_runtime" / "optional" / "process_pool.py",
     ROOT / "runtime" / "planc_runtime" / "errors.py",
-    ROOT / "runtime" / "planc_runtime" / "optional" / "backends" / "kubernetes" / "release_node.py",
+    ROOT / "runtime" / "planc_runtime" / "backends" / "kubernetes" / "release_node.py",
     ROOT / "runtime" / "planc_runtime" / "backends" / "sim" / "halt_errors.py",
 ]
 GAP = "…"

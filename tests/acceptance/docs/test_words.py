@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from planc.analysis.member_access_resolver import MOCK_FIELDS, NODE_FIELDS
+from planc.analysis.expressions.member_access_resolver import MOCK_FIELDS, NODE_FIELDS
 from planc.cli.main import VERBS
 from planc.cli.run_options import run_parser
 from planc.config.schema import File, Gates, Lint, Profile

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from planc_runtime import recheck
+from planc_runtime.recheck import command as recheck
 
 from .families import FAMILIES
 from .families.plans import REGISTER, plan

@@ -61,9 +61,9 @@ NO_CLAUSES = {
     *("setting_setup_once", "setting_setup_always"),
     # They need a service with a database; tests/commands/hunt/test_overlaps.py checks them.
     *("explore_together", "known_harm"),
-    # So do these; tests/acceptance/overlaps/test_outside_view.py checks them.
+    # So do these; tests/acceptance/races/test_outside_view.py checks them.
     *("allowed_harm", "no_advisory"),
-    # It needs a job too; tests/runtime/engine/overlaps/test_study.py checks it.
+    # It needs a job too; tests/runtime/races/test_study.py checks it.
     "declared_job",
     # It needs a second file; tests/runtime/lifecycle/test_service_settings.py checks it.
     "setting_env_from",

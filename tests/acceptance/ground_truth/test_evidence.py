@@ -7,7 +7,7 @@ import pytest
 
 from planc_runtime.checkers.durability_coverage_check import Evidence
 from planc_runtime.history import History, Operation, Outcome
-from planc_runtime.recheck import main as recheck
+from planc_runtime.recheck.command import main as recheck
 
 from .families.plans import REGISTER, plan
 from .runner import run_plan

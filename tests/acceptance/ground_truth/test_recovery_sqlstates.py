@@ -8,7 +8,7 @@ import pytest
 from planc_runtime.clients.status_classes import class_of_sql_error
 from planc_runtime.engine.clients.answers import Answer, answer_of
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.entities import Client, Operation
+from planc_runtime.plan.declarations.entities import Client, Operation
 
 CLIENT = Client(
     "db",

@@ -12,8 +12,8 @@ from typing import Any
 import pytest
 
 from planc.cli.main import main
-from planc.optional.hunt.trials.trial import PlanFile
-from planc.optional.hunt.trials.trial_result import TrialResult, read_trial_result
+from planc.hunt.trials.trial import PlanFile
+from planc.hunt.trials.trial_result import TrialResult, read_trial_result
 from planc_runtime.engine import options
 from planc_runtime.engine.run import run_scenario
 from planc_runtime.results.summary import ScenarioSummary

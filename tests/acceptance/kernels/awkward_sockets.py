@@ -7,9 +7,9 @@ from contextlib import suppress
 
 from planc_host.network_mode_variable import ROOT
 from planc_host.system_calls import namespaces
-from planc_runtime.optional.linux.netns import tcp_reset
-from planc_runtime.optional.linux.netns.bridge import Bridge
-from planc_runtime.optional.linux.netns.rpc_server import enter_namespaces
+from planc_runtime.linux.netns import tcp_reset
+from planc_runtime.linux.netns.bridge import Bridge
+from planc_runtime.linux.netns.rpc_server import enter_namespaces
 
 BOTH_WAYS = [("a", "b"), ("b", "a")]
 

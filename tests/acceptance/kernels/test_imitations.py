@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from planc.project.host_capabilities import missing_on_engine
-from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.linux.detection import network_mode
 from support import denied
 from support.docker import python_image, require_engine
 
@@ -76,7 +76,7 @@ def test_sockets_in_any_state_are_reset(project: Path, tmp_path: Path) -> None:
 
 def test_a_fault_that_the_kernel_only_accepts_is_missing(project: Path, tmp_path: Path) -> None:
     code = (
-        "from planc_runtime.optional.linux.detection import link_trials, network_probe\n"
+        "from planc_runtime.linux.detection import link_trials, network_probe\n"
         "link_trials._TIMEOUT, link_trials._DELAY = 0.1, 0.5\n"
         "network_probe.main()"
     )

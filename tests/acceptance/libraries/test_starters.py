@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from planc.optional.init.system_project import starters
+from planc.init.system_project import starters
 from support import launch
 
 UNSAFE = {

@@ -9,14 +9,14 @@ import pytest
 
 from planc import pipeline
 from planc.cli.main import main
-from planc.optional.init.system_project import starters
-from planc.optional.lsp.hover import hover
-from planc.optional.lsp.navigation import definition
-from planc.optional.lsp.project_index import Project
-from planc.optional.lsp.rename_symbol import RenameError, prepare
+from planc.init.system_project import starters
 from planc.pipeline.bundled_modules import modules
 from planc.pipeline.diff_snapshots import snapshots
 from planc.tools.diff import compare
+from planc.tools.lsp.hover import hover
+from planc.tools.lsp.navigation import definition
+from planc.tools.lsp.project_index import Project
+from planc.tools.lsp.rename_symbol import RenameError, prepare
 from planc_host import bundled_libraries, program_lookup
 
 PLAN = """plan "p"

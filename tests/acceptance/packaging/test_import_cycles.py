@@ -18,15 +18,18 @@ from planc_host import OWN_PACKAGES
 
 BACKWARD_IMPORTS = [
     # A call is an expression, and its arguments and settings are expressions.
-    ("planc.analysis.expression_resolver", "planc.analysis.call_resolver"),
+    ("planc.analysis.expressions.expression_resolver", "planc.analysis.calls.call_resolver"),
     # A comprehension is an expression, and its loops contain expressions of every kind.
-    ("planc_runtime.plan.comprehensions", "planc_runtime.plan.loop_analysis"),
+    (
+        "planc_runtime.plan.expressions.comprehensions",
+        "planc_runtime.plan.expressions.loop_analysis",
+    ),
 ]
 """The imports that close a circle, because the grammar is recursive there."""
 SIMULATED_OBJECTS = {
-    "planc_runtime.backends.sim.event_loop",
-    "planc_runtime.backends.sim.process",
-    "planc_runtime.backends.sim.tcp_transport",
+    "planc_runtime.backends.sim.scheduling.event_loop",
+    "planc_runtime.backends.sim.processes.process",
+    "planc_runtime.backends.sim.networking.tcp_transport",
 }
 """These refer to each other as the objects of a kernel do: a process to its loop, the loop to its
 connections, and each connection to its process. Only annotations may name them in a circle."""

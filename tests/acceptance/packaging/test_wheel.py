@@ -100,7 +100,7 @@ def test_the_wheel_holds_exactly_the_sources(wheel: Path) -> None:
         "planc_grammar/terminals.lark",
         "planc_grammar/error_examples/backends.toml",
         "planc_runtime/report/templates/index.html.j2",
-        "planc/optional/cli/starter/plans/first.plan",
+        "planc/init/demo/plans/first.plan",
     ],
 )
 def test_the_wheel_contains_the_runtime_data_files(wheel: Path, name: str) -> None:

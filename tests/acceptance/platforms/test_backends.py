@@ -59,8 +59,10 @@ def test_two_files_that_a_volume_cannot_tell_apart_give_no_verdict(
         return f"{folder}/{name.lower()}"
 
     monkeypatch.chdir(project)
-    monkeypatch.setattr("planc_runtime.backends.sim.file_descriptors.IGNORES_LETTER_CASE", True)
-    monkeypatch.setattr("planc_runtime.backends.sim.file_descriptors.resolved", as_stored)
+    monkeypatch.setattr(
+        "planc_runtime.backends.sim.storage.file_descriptors.IGNORES_LETTER_CASE", True
+    )
+    monkeypatch.setattr("planc_runtime.backends.sim.storage.file_descriptors.resolved", as_stored)
     text = (project / "plans/store.plan").read_text().replace("no_sync", "two_cases")
     [summary] = ran(project, text, plant="two_cases")
     assert summary.verdict not in ("passed", "failed")

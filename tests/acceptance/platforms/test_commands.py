@@ -76,7 +76,8 @@ def test_the_projects_own_tests_run_and_every_command_loads(
         "def test_own():\n"
         "    for verb in VERBS:\n"
         "        __import__(module_of(verb))\n"
-        "    import planc.execution.runner.executor, planc_runtime.api, planc_runtime.recheck\n"
+        "    import planc.execution.runner.executor, planc_runtime.api\n"
+        "    import planc_runtime.recheck.command\n"
     )
     done = python(system, tmp_path, "-m", "pytest", "-q", "-p", "no:cacheprovider")
     assert "1 passed" in done.stdout, done.stdout + done.stderr
@@ -100,7 +101,7 @@ def test_the_doctor_lists_what_is_available_and_the_way_to_the_rest(
 def test_a_path_must_have_the_letter_case_that_linux_needs(python: Any, demo: Path) -> None:
     code = (
         "from pathlib import Path\n"
-        "from planc.analysis.file_path_resolver import resolve\n"
+        "from planc.analysis.loading.file_path_resolver import resolve\n"
         "Path.is_file = lambda path: True  # As on a volume that ignores letter case.\n"
         "for text in ('systems/register.plan', 'Systems/register.plan'):\n"
         "    print(type(resolve(Path('.'), 'plans/first.plan', text)).__name__)\n"

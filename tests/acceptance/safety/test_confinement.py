@@ -15,10 +15,10 @@ import pytest
 from tests.acceptance.safety import writer
 from tests.support import sandboxes
 
-from planc.optional.init.recording.recorded_command import RecordedCommand
+from planc.init.recording.recorded_command import RecordedCommand
 from planc_host.system_calls import landlock
+from planc_runtime.backends.docker.project_files import ProjectFiles
 from planc_runtime.interfaces.backend import HostCommand, Settings
-from planc_runtime.optional.backends.docker.project_files import ProjectFiles
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
 folder, user = sandboxes.folder, sandboxes.user
@@ -239,7 +239,7 @@ def test_new_entries_of_shared_folders_last_for_one_scenario(root):
 def test_the_kernel_refuses_a_write_without_the_watch(tmp_path):
     code = (
         "import sys; from planc_host.confinement import Confinement\n"
-        "from planc_runtime.optional.linux.confinement.policy import restrict\n"
+        "from planc_runtime.linux.confinement.policy import restrict\n"
         "restrict(Confinement('', '', ['own'], ''), is_watched=False)\n"
         "open('own/file', 'w'); open('file', 'w')"
     )

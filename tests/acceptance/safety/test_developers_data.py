@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.clients.sql_driver import Driver
+from planc_runtime.clients.sql.driver import Driver
 from planc_runtime.results.summary import ScenarioSummary
 from support import launch, sandboxes, stores
 

@@ -13,9 +13,9 @@ from pathlib import Path
 import pytest
 from tests.support import sandboxes
 
-from planc.optional.init.recording.recorded_command import RecordedCommand
+from planc.init.recording.recorded_command import RecordedCommand
 from planc_runtime.backend_support.launch.project_links import link_project
-from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.linux.detection import network_mode
 from support.docker import require_engine
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]

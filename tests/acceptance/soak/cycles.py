@@ -21,10 +21,10 @@ from typing import Any
 from tests.acceptance.soak.counting import Counts, counts, marked
 from tests.runtime.backends.local.victim import NODES
 
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, ResourceRule
 from planc_runtime.interfaces.node import Launch, NodeInfo
-from planc_runtime.optional.backends.local.backend import LocalBackend
 
 MARK = "PLANC_SOAK"
 LIMIT = 5.0

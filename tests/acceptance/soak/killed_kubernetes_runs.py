@@ -25,7 +25,7 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from planc_runtime.optional.kubernetes.settings import COMPONENT_LABEL, LEASE_NAME, OPT_IN_LABEL
+from planc_runtime.kubernetes_api.settings import COMPONENT_LABEL, LEASE_NAME, OPT_IN_LABEL
 from support.kubernetes import CONTEXT, KubernetesCluster, require_cluster
 from support.kubernetes_fault_check import Pod, find_faults, pids_in_cgroup, ruleset
 from support.kubernetes_probes import probe_pod

@@ -25,7 +25,7 @@ from typing import NamedTuple
 from tests.acceptance.soak.counting import marked
 
 from planc_host.network_mode_variable import LOOPBACK
-from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.linux.detection import network_mode
 from support.running_scenarios import running_files
 
 ROOT = Path(__file__).parents[3]

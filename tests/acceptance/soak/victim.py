@@ -11,8 +11,8 @@ from typing import Any
 
 from tests.acceptance.soak.cycles import cluster
 
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings
-from planc_runtime.optional.backends.local.backend import LocalBackend
 
 
 async def main(world: Any) -> None:

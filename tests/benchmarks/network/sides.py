@@ -19,9 +19,9 @@ from dataclasses import dataclass
 
 from network.processes import in_network, started
 from planc_host.network_mode_variable import ROOT
-from planc_runtime.optional.linux.netns.bridge import Bridge
-from planc_runtime.optional.linux.netns.rpc_server import enter_namespaces
-from planc_runtime.optional.linux.netns.traffic_steering import Steering
+from planc_runtime.linux.netns.bridge import Bridge
+from planc_runtime.linux.netns.rpc_server import enter_namespaces
+from planc_runtime.linux.netns.traffic_steering import Steering
 
 PORT, PROXY_PORT, TOXIPROXY_PORT = 8000, 9000, 8474
 DELAY = 0.002

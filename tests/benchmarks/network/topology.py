@@ -13,11 +13,11 @@ from pathlib import Path
 
 from network.sides import ip, ip_script, private_names
 from planc_host.network_mode_variable import ROOT
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings, World
 from planc_runtime.interfaces.fault_rules import LinkRule
-from planc_runtime.optional.backends.local.backend import LocalBackend
-from planc_runtime.optional.linux.netns.bridge import Bridge
-from planc_runtime.optional.linux.netns.rpc_server import enter_namespaces
+from planc_runtime.linux.netns.bridge import Bridge
+from planc_runtime.linux.netns.rpc_server import enter_namespaces
 
 Seconds = tuple[float, float]
 """Set-up and tear-down times."""

@@ -13,7 +13,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc.optional.hunt.findings.finding_text import with_one_scenario
+from planc.hunt.findings.finding_text import with_one_scenario
 from planc.source.load import from_text
 from planc.syntax import parse
 from planc.syntax.nodes import Scenario

@@ -57,7 +57,7 @@ def test_the_reports_of_the_run_that_ends_last_stay(project: Path, planc: Planc)
         "import os\n"
         "def pytest_sessionfinish():\n"
         "    import signal, select\n"
-        "    from planc_runtime.optional.linux.process.libc import watch_process\n"
+        "    from planc_runtime.linux.process.libc import watch_process\n"
         f"    pid = watch_process({holder.pid})\n"
         f"    os.kill({holder.pid}, signal.SIGKILL)\n"
         "    select.select([pid], [], [])\n"

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from planc.cli.main import main
-from planc.optional.cli.verbs.init import starter_files
+from planc.cli.verbs.init import starter_files
 
 
 def test_the_project_is_written(tmp_path: Path) -> None:

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
+from planc.execution.remote.runner_image import builder
 from planc.execution.runner.report_pipeline import RunReports
-from planc.optional.runner_image import builder
 from planc_host.written_files import claims, listing
 from planc_runtime.engine.scenario_folder import RunFolders
 from planc_runtime.errors import CannotRun

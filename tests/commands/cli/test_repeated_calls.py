@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from planc.optional import cli
+from planc import init
 
 pytestmark = pytest.mark.process
 
@@ -44,7 +44,7 @@ SCENARIOS = {
 
 
 def test_verdicts(project: Path, planc: Callable[..., Any]) -> None:
-    shutil.copytree(Path(cli.__file__).parent / "starter/plans/systems", project / "plans/systems")
+    shutil.copytree(Path(init.__file__).parent / "demo/plans/systems", project / "plans/systems")
     scenarios = (f'scenario "s{n}" {{\n{body}\n}}\n' for n, body in enumerate(SCENARIOS))
     (project / "plans/small.plan").write_text(HEAD + "".join(scenarios))
 

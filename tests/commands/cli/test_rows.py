@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 
 from planc.execution.impact.edit_tracker import EditTracker
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
 from planc.project.project import Project
 from planc_runtime import api
 from planc_runtime.engine.nodes.template_rendering import render_argv
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.values.scope import Scope
 from support import launch
 
 PLAN = """plan "Rows"

@@ -12,9 +12,9 @@ import pytest
 
 from planc_host.private_folders import parent_of_private_folders
 from planc_host.written_files.claims import RECORD
-from planc_runtime import recheck
 from planc_runtime.engine import work_folder
 from planc_runtime.errors import CannotRun
+from planc_runtime.recheck import command as recheck
 from planc_runtime.results.summary import ScenarioSummary
 from support import launch
 

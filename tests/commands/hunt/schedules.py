@@ -1,7 +1,7 @@
 """Helper that builds scheduled faults for tests."""
 
-from planc.optional.hunt.plans.syntax_node_helpers import GENERATED, name
-from planc.optional.hunt.schedules.fault_schedule import ScheduledFault
+from planc.hunt.plans.syntax_node_helpers import GENERATED, name
+from planc.hunt.schedules.fault_schedule import ScheduledFault
 from planc.syntax import nodes as n
 
 

@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from planc.optional.hunt.trials.admission import Admission
-from planc.optional.hunt.trials.trial import PlanFile
-from planc.optional.hunt.trials.trial_executor import _line_of
-from planc.optional.hunt.trials.trial_result import NOT_STARTED, TrialResult, TrialViolation
+from planc.hunt.trials.admission import Admission
+from planc.hunt.trials.trial import PlanFile
+from planc.hunt.trials.trial_executor import _line_of
+from planc.hunt.trials.trial_result import NOT_STARTED, TrialResult, TrialViolation
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse

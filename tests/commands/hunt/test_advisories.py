@@ -12,21 +12,21 @@ from tests.commands.hunt.test_opening import PLAN as OPENING_PLAN
 from tests.commands.hunt.test_opening import hunt, place
 from tests.commands.hunt.test_outcomes import PASSED
 
+from planc.hunt.exit_rule import exit_status
+from planc.hunt.findings.advisories import Advisory, accepted_advisory, advisory_of
+from planc.hunt.findings.finding_store import Finding
+from planc.hunt.findings.trade_offs import unjudged_rest, without_accepted_checks
+from planc.hunt.incidents.opening import episodes
+from planc.hunt.incidents.opening_matrix import Cell, Matrix
+from planc.hunt.incidents.opening_rounds import EpisodeOutcome, Round
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.schedules.fault_schedule import ScheduledFault
+from planc.hunt.stats import HuntStats, RunPurpose
+from planc.hunt.summary import markdown_report, terminal_summary
+from planc.hunt.trials.trial import FaultScript, PlanFile, Trial
+from planc.hunt.trials.trial_result import TrialResult, TrialViolation
 from planc.lint.registry import Selection
-from planc.optional.hunt.exit_rule import exit_status
-from planc.optional.hunt.findings.advisories import Advisory, accepted_advisory, advisory_of
-from planc.optional.hunt.findings.finding_store import Finding
-from planc.optional.hunt.findings.trade_offs import unjudged_rest, without_accepted_checks
-from planc.optional.hunt.incidents.opening import episodes
-from planc.optional.hunt.incidents.opening_matrix import Cell, Matrix
-from planc.optional.hunt.incidents.opening_rounds import Outcome, Round
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.schedules.fault_schedule import ScheduledFault
-from planc.optional.hunt.stats import HuntStats, RunPurpose
-from planc.optional.hunt.summary import markdown_report, terminal_summary
-from planc.optional.hunt.trials.trial import FaultScript, PlanFile, Trial
-from planc.optional.hunt.trials.trial_result import TrialResult, TrialViolation
 from planc.project.project import Project
 from planc.source.load import from_text
 from planc.syntax import parse
@@ -173,8 +173,8 @@ def test_the_round_that_failed_decides():
         episode(base, "forgets its connections"),
         episode(base, "resets its connections"),
     )
-    first = (Round(Outcome.FAILED), Round(Outcome.NOT_TRIED))
-    second = (Round(Outcome.PASSED), Round(Outcome.FAILED))
+    first = (Round(EpisodeOutcome.FAILED), Round(EpisodeOutcome.NOT_TRIED))
+    second = (Round(EpisodeOutcome.PASSED), Round(EpisodeOutcome.FAILED))
     assert name_of(replace(reset, earlier=(silent,)), LOST, rounds=first) == "silent-connection"
     assert name_of(replace(silent, earlier=(reset,)), LOST, rounds=first) is None
     both, result = replace(reset, earlier=(silent,)), TrialResult("failed", rounds=second)
@@ -369,7 +369,7 @@ def test_the_reference_lists_every_name():
 
 def stats_of(base, *cells):
     """Return the results of a hunt whose opening has one more episode, which passed."""
-    passed = cell(episode(base, "restarts"), Outcome.PASSED)
+    passed = cell(episode(base, "restarts"), EpisodeOutcome.PASSED)
     return HuntStats(opening=Matrix([passed, *cells]))
 
 
@@ -391,7 +391,7 @@ def cell(trial, outcome, **fields):
 def test_what_a_failed_episode_means(fields, text, status, strict_status):
     base = load()
     trial = episode(base, "stalls")
-    stats = stats_of(base, cell(trial, Outcome.FAILED))
+    stats = stats_of(base, cell(trial, EpisodeOutcome.FAILED))
     entry = Finding(PlanFile("plans/f.plan", ""), LOST, trial, episodes=(trial.episode,))
     stats.findings.append(replace(entry, **fields))
     summary = "\n".join(terminal_summary(stats, [base]))
@@ -408,16 +408,16 @@ def test_what_a_failed_episode_means(fields, text, status, strict_status):
 @pytest.mark.parametrize(
     ("incident", "outcome", "fields", "status"),
     [
-        ("stalls", Outcome.NOT_TRIED, {}, 0),
-        ("stalls", Outcome.NOT_TRIED, {"passed_earlier": True}, 0),
-        ("stalls", Outcome.INCONCLUSIVE, {"passed_earlier": True}, 3),
-        ("stalls", Outcome.INCONCLUSIVE, {"was_host_busy": True}, 3),
-        ("stalls", Outcome.INDETERMINATE, {}, 0),
-        ("forgets its connections", Outcome.INCONCLUSIVE, {}, 0),
-        ("forgets its connections", Outcome.ACCEPTED, {}, 0),
-        ("often stalls", Outcome.NOT_TRIED, {}, 0),
-        ("often stalls", Outcome.INCONCLUSIVE, {}, 3),
-        ("often stalls", Outcome.INCONCLUSIVE, {"was_host_busy": True}, 0),
+        ("stalls", EpisodeOutcome.NOT_TRIED, {}, 0),
+        ("stalls", EpisodeOutcome.NOT_TRIED, {"passed_earlier": True}, 0),
+        ("stalls", EpisodeOutcome.INCONCLUSIVE, {"passed_earlier": True}, 3),
+        ("stalls", EpisodeOutcome.INCONCLUSIVE, {"was_host_busy": True}, 3),
+        ("stalls", EpisodeOutcome.INDETERMINATE, {}, 0),
+        ("forgets its connections", EpisodeOutcome.INCONCLUSIVE, {}, 0),
+        ("forgets its connections", EpisodeOutcome.ACCEPTED, {}, 0),
+        ("often stalls", EpisodeOutcome.NOT_TRIED, {}, 0),
+        ("often stalls", EpisodeOutcome.INCONCLUSIVE, {}, 3),
+        ("often stalls", EpisodeOutcome.INCONCLUSIVE, {"was_host_busy": True}, 0),
     ],
 )
 def test_an_episode_without_a_verdict(incident, outcome, fields, status):
@@ -448,7 +448,7 @@ def test_a_schedule_without_a_verdict(text, result, status):
 
 def test_earlier_hunts_alone_do_not_make_a_pass():
     base = load()
-    earlier = cell(episode(base, "stalls"), Outcome.NOT_TRIED, passed_earlier=True)
+    earlier = cell(episode(base, "stalls"), EpisodeOutcome.NOT_TRIED, passed_earlier=True)
     stats = HuntStats(opening=Matrix([earlier]))
     summary = "\n".join(terminal_summary(stats, [base]))
     assert re.search(r"(?m)^stalls +earlier$", summary)

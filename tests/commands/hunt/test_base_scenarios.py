@@ -9,22 +9,22 @@ import pytest
 from tests.commands.hunt.schedules import fault
 
 from planc.execution.runner.report_dir import scratch_dir
-from planc.optional.hunt.exit_rule import exit_status
-from planc.optional.hunt.findings.failure_confirmation import Confirmer
-from planc.optional.hunt.findings.failure_triage import Triage
-from planc.optional.hunt.findings.finding_store import FindingStore
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.plans.syntax_node_helpers import GENERATED, any_one_of, call, name
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.scenarios.parameter_variation import parse_ranges
-from planc.optional.hunt.schedules.failover_measurement import Failover
-from planc.optional.hunt.schedules.trial_generator import TrialGenerator
-from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedules
-from planc.optional.hunt.stats import HuntStats
-from planc.optional.hunt.trials.trial import PlanFile, Trial
-from planc.optional.hunt.trials.trial_executor import compile_plan, local_executor
-from planc.optional.hunt.trials.trial_result import TrialResult, TrialViolation
-from planc.optional.init.system_project import starters
+from planc.hunt.exit_rule import exit_status
+from planc.hunt.findings.failure_confirmation import Confirmer
+from planc.hunt.findings.failure_triage import Triage
+from planc.hunt.findings.finding_store import FindingStore
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.plans.syntax_node_helpers import GENERATED, any_one_of, call, name
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.scenarios.parameter_variation import parse_ranges
+from planc.hunt.schedules.failover_measurement import Failover
+from planc.hunt.schedules.trial_generator import TrialGenerator
+from planc.hunt.schedules.unresolved_schedules import UnresolvedSchedules
+from planc.hunt.stats import HuntStats
+from planc.hunt.trials.trial import PlanFile, Trial
+from planc.hunt.trials.trial_executor import compile_plan, local_executor
+from planc.hunt.trials.trial_result import TrialResult, TrialViolation
+from planc.init.system_project import starters
 from planc.project.project import Project, write_modules
 from planc.syntax import nodes as n
 from planc.syntax.printer import SyntaxPrinter

@@ -10,9 +10,9 @@ import pytest
 from tests.commands.hunt.test_admission import Host
 from tests.commands.hunt.test_rounds import NODE, in_rounds
 
-from planc.optional.hunt.trials.admission import Admission
-from planc.optional.hunt.trials.trial_executor import local_executor
-from planc.optional.hunt.trials.trial_result import TrialResult
+from planc.hunt.trials.admission import Admission
+from planc.hunt.trials.trial_executor import local_executor
+from planc.hunt.trials.trial_result import TrialResult
 from planc.project.project import Project
 
 FAILED_START = TrialResult("error", failed_to_start=True)

@@ -14,11 +14,11 @@ from tests.commands.cli.conftest import Planc
 from tests.commands.hunt.schedules import fault
 
 from planc.errors import UsageError
-from planc.optional.dask import dask_cluster
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.trials import dask_executor
-from planc.optional.hunt.trials.dask_executor import DaskTrialExecutor
-from planc.optional.hunt.trials.trial import Trial
+from planc.execution.remote.dask import dask_cluster
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.trials import dask_executor
+from planc.hunt.trials.dask_executor import DaskTrialExecutor
+from planc.hunt.trials.trial import Trial
 from planc.project.project import Project
 
 HERE = ".".join(map(str, sys.version_info[:2]))

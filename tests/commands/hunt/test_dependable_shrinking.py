@@ -9,14 +9,14 @@ import pytest
 from tests.commands.hunt.schedules import fault
 from tests.commands.hunt.test_findings import PLAN, SYSTEM
 
-from planc.optional.hunt.findings.dependability import Runs
-from planc.optional.hunt.findings.failure_confirmation import Confirmer
-from planc.optional.hunt.findings.failure_grouping import failures_of
-from planc.optional.hunt.findings.finding_store import FindingStore
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.schedules.schedule_confirmation import ScheduleConfirmation
-from planc.optional.hunt.trials.trial import Trial
-from planc.optional.hunt.trials.trial_result import NOT_STARTED, TrialResult, TrialViolation
+from planc.hunt.findings.dependability import Runs
+from planc.hunt.findings.failure_confirmation import Confirmer
+from planc.hunt.findings.failure_grouping import failures_of
+from planc.hunt.findings.finding_store import FindingStore
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.schedules.schedule_confirmation import ScheduleConfirmation
+from planc.hunt.trials.trial import Trial
+from planc.hunt.trials.trial_result import NOT_STARTED, TrialResult, TrialViolation
 from planc.project.project import Project
 
 STALLS = tuple(fault(1000 * at, 300, "pause", "n1") for at in range(1, 6))

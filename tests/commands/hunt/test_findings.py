@@ -11,21 +11,21 @@ import pytest
 from tests.commands.cli.conftest import Planc
 from tests.commands.hunt.schedules import fault
 
-from planc.optional.hunt.findings.failure_confirmation import Confirmer
-from planc.optional.hunt.findings.failure_triage import Triage
-from planc.optional.hunt.findings.finding_store import FindingStore
-from planc.optional.hunt.incidents.opening import episodes
-from planc.optional.hunt.incidents.opening_rounds import Outcome, Round
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.scenarios.base_scenario import BaseScenario
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.scenarios.parameter_variation import resize_cluster, scale_workloads
-from planc.optional.hunt.schedules.fault_schedule import ScheduledFault
-from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedules
-from planc.optional.hunt.stats import HuntStats
-from planc.optional.hunt.trials.trial import FaultScript, PlanFile, Trial
-from planc.optional.hunt.trials.trial_executor import compile_plan
-from planc.optional.hunt.trials.trial_result import NOT_STARTED, TrialResult, TrialViolation
+from planc.hunt.findings.failure_confirmation import Confirmer
+from planc.hunt.findings.failure_triage import Triage
+from planc.hunt.findings.finding_store import FindingStore
+from planc.hunt.incidents.opening import episodes
+from planc.hunt.incidents.opening_rounds import EpisodeOutcome, Round
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.scenarios.base_scenario import BaseScenario
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.scenarios.parameter_variation import resize_cluster, scale_workloads
+from planc.hunt.schedules.fault_schedule import ScheduledFault
+from planc.hunt.schedules.unresolved_schedules import UnresolvedSchedules
+from planc.hunt.stats import HuntStats
+from planc.hunt.trials.trial import FaultScript, PlanFile, Trial
+from planc.hunt.trials.trial_executor import compile_plan
+from planc.hunt.trials.trial_result import NOT_STARTED, TrialResult, TrialViolation
 from planc.project.project import Project
 from planc.source.load import from_text
 from planc.syntax import parse
@@ -212,7 +212,7 @@ def test_a_node_that_exits_and_does_not_start_is_one_finding() -> None:
 
 def test_a_late_failure_is_named_after_its_round_and_confirmed_with_it() -> None:
     hunt = Hunt(lambda e, _: failing(hunt.lost) if e.schedule else PASSED)
-    rounds = (Round(Outcome.FAILED), Round(Outcome.NOT_TRIED))
+    rounds = (Round(EpisodeOutcome.FAILED), Round(EpisodeOutcome.NOT_TRIED))
     hunt.submit(hunt.episode("crashes", "restarts"), hunt.lost, rounds=rounds)
 
     [finding] = hunt.finish()

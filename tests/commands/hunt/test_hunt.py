@@ -12,24 +12,24 @@ import pytest
 from tests.commands.cli.conftest import Planc
 from tests.commands.hunt.schedules import fault
 
+from planc.cli.verbs.hunt import _seconds
 from planc.errors import UsageError
-from planc.optional.cli.verbs.hunt import _seconds
-from planc.optional.hunt.corpus import Corpus
-from planc.optional.hunt.corpus_progress import Progress
-from planc.optional.hunt.findings.shrinker import shrink
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.scenarios.base_scenario import BaseScenario
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.scenarios.fault_model import FaultKinds, FaultModel, infer_tolerated
-from planc.optional.hunt.schedules.fault_schedule_strategies import (
+from planc.hunt.corpus import Corpus
+from planc.hunt.corpus_progress import Progress
+from planc.hunt.findings.shrinker import shrink
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.scenarios.base_scenario import BaseScenario
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.scenarios.fault_model import FaultKinds, FaultModel, infer_tolerated
+from planc.hunt.schedules.fault_schedule_strategies import (
     RANDOM_FAULTS,
     applicable_strategies,
     generate_schedule,
 )
-from planc.optional.hunt.schedules.state_coverage import StateCoverage, measure_coverage
-from planc.optional.hunt.stats import HuntStats
-from planc.optional.hunt.trials.run_to_trial_converter import trial_from_run
-from planc.optional.hunt.trials.trial import Trial
+from planc.hunt.schedules.state_coverage import StateCoverage, measure_coverage
+from planc.hunt.stats import HuntStats
+from planc.hunt.trials.run_to_trial_converter import trial_from_run
+from planc.hunt.trials.trial import Trial
 from planc.project.project import Project
 from planc.tools.format import format_source
 from planc_runtime.results.events import WorkloadEvent, read_events
@@ -63,8 +63,8 @@ def bases(project: Path) -> list[BaseScenario]:
 def test_a_generated_crash_is_found_and_saved_as_a_plan(
     starter: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("planc.optional.hunt.findings.shrinker.SEEDS_PER_CANDIDATE", 1)
-    monkeypatch.setattr("planc.optional.hunt.schedules.trial_generator._MAX_WINDOW", 3000)
+    monkeypatch.setattr("planc.hunt.findings.shrinker.SEEDS_PER_CANDIDATE", 1)
+    monkeypatch.setattr("planc.hunt.schedules.trial_generator._MAX_WINDOW", 3000)
     plan = starter / "plans/first.plan"
     without_faults = plan.read_text().partition('scenario "an acknowledged')[0]
     plan.write_text(without_faults)

@@ -9,20 +9,20 @@ from pathlib import Path
 import pytest
 from tests.commands.hunt.test_outcomes import PASSED, Executor, failed, kinds
 
-from planc.optional.hunt.exit_rule import exit_status
-from planc.optional.hunt.findings.failure_grouping import failures_of
-from planc.optional.hunt.findings.finding_store import FindingStore
-from planc.optional.hunt.incidents.episode_confirmation import suspects
-from planc.optional.hunt.incidents.opening_rounds import undecided_in_rounds
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedules
-from planc.optional.hunt.search import Search
-from planc.optional.hunt.summary import markdown_report, terminal_summary
-from planc.optional.hunt.time_budget import Budget
-from planc.optional.hunt.trials.trial import PlanFile
-from planc.optional.hunt.trials.trial_executor import compile_plan
-from planc.optional.hunt.trials.trial_result import TrialResult
+from planc.hunt.exit_rule import exit_status
+from planc.hunt.findings.failure_grouping import failures_of
+from planc.hunt.findings.finding_store import FindingStore
+from planc.hunt.incidents.episode_confirmation import suspects
+from planc.hunt.incidents.opening_rounds import undecided_in_rounds
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.schedules.unresolved_schedules import UnresolvedSchedules
+from planc.hunt.search import Search
+from planc.hunt.summary import markdown_report, terminal_summary
+from planc.hunt.time_budget import Budget
+from planc.hunt.trials.trial import PlanFile
+from planc.hunt.trials.trial_executor import compile_plan
+from planc.hunt.trials.trial_result import TrialResult
 from planc.project.project import Project
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 

@@ -10,21 +10,21 @@ from random import Random
 
 import pytest
 
-from planc.optional.hunt.exit_rule import exit_status
-from planc.optional.hunt.findings.finding_store import FindingStore
-from planc.optional.hunt.incidents.opening_rounds import Outcome, Round
-from planc.optional.hunt.overview import overview_lines
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.schedules.trial_generator import TrialGenerator
-from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedules
-from planc.optional.hunt.search import Part, Search
-from planc.optional.hunt.stats import HuntStats, RunPurpose
-from planc.optional.hunt.summary import summary_lines
-from planc.optional.hunt.time_budget import Budget
-from planc.optional.hunt.trials.trial import InvalidTrialError, PlanFile, Trial
-from planc.optional.hunt.trials.trial_executor import compile_plan
-from planc.optional.hunt.trials.trial_result import NOT_STARTED, TrialResult, TrialViolation
+from planc.hunt.exit_rule import exit_status
+from planc.hunt.findings.finding_store import FindingStore
+from planc.hunt.incidents.opening_rounds import EpisodeOutcome, Round
+from planc.hunt.overview import overview_lines
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.schedules.trial_generator import TrialGenerator
+from planc.hunt.schedules.unresolved_schedules import UnresolvedSchedules
+from planc.hunt.search import Part, Search
+from planc.hunt.stats import HuntStats, RunPurpose
+from planc.hunt.summary import summary_lines
+from planc.hunt.time_budget import Budget
+from planc.hunt.trials.trial import InvalidTrialError, PlanFile, Trial
+from planc.hunt.trials.trial_executor import compile_plan
+from planc.hunt.trials.trial_result import NOT_STARTED, TrialResult, TrialViolation
 from planc.project.project import Project
 from planc_vocabulary.rolled_back import FileChange, RolledBack, matches
 
@@ -83,7 +83,7 @@ class Executor:
         for each in (*trial.earlier, trial):
             if (result := self.rule(replace(each, earlier=trial.earlier[: len(rounds)]))) != PASSED:
                 break
-            rounds += (Round(Outcome.PASSED),)
+            rounds += (Round(EpisodeOutcome.PASSED),)
         return replace(result, rounds=rounds)
 
 
@@ -311,8 +311,8 @@ def test_schedules_share_a_real_cluster_and_a_failure_is_shrunk_to_its_own() -> 
         if not culprit and len(rounds) > 3:
             culprit.append(rounds[2].schedule[0])
         hit = [at for at, each in enumerate(rounds) if set(each.schedule) & set(culprit)]
-        passed = (Round(Outcome.PASSED),) * min(hit, default=0)
-        return failed(rounds=(*passed, Round(Outcome.FAILED))) if hit else PASSED
+        passed = (Round(EpisodeOutcome.PASSED),) * min(hit, default=0)
+        return failed(rounds=(*passed, Round(EpisodeOutcome.FAILED))) if hit else PASSED
 
     culprit: list[object] = []
     executor = Executor(rule)

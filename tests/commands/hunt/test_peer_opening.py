@@ -9,13 +9,13 @@ import pytest
 from tests.commands.hunt.test_opening import PLAN, folder, hunt, place  # noqa: F401
 from tests.commands.hunt.test_outcomes import PASSED, failed, kinds
 
-from planc.optional.hunt.exit_rule import exit_status
-from planc.optional.hunt.incidents.opening_rounds import Outcome, Round
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.summary import markdown_report
-from planc.optional.hunt.time_budget import Budget
-from planc.optional.hunt.trials.trial import PlanFile
-from planc.optional.hunt.trials.trial_executor import compile_plan
+from planc.hunt.exit_rule import exit_status
+from planc.hunt.incidents.opening_rounds import EpisodeOutcome, Round
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.summary import markdown_report
+from planc.hunt.time_budget import Budget
+from planc.hunt.trials.trial import PlanFile
+from planc.hunt.trials.trial_executor import compile_plan
 from planc.project.project import Project
 
 PEERS = PLAN.replace("nodes 2 of api", "nodes 3 of api").replace("  depends on db, cache\n", "")
@@ -70,7 +70,9 @@ def test_a_lone_server_meets_a_silent_dependency_before_any_variation():
     assert variations == sorted(variations)
 
 
-@pytest.mark.parametrize(("outcome", "tried"), [(Outcome.NO_EFFECT, False), (Outcome.PASSED, True)])
+@pytest.mark.parametrize(
+    ("outcome", "tried"), [(EpisodeOutcome.NO_EFFECT, False), (EpisodeOutcome.PASSED, True)]
+)
 def test_replicas_get_further_partitions_only_if_they_talk(outcome, tried, monkeypatch):
     from tests.commands.hunt.test_outcomes import Executor
 

@@ -5,16 +5,16 @@ from pathlib import Path
 
 import pytest
 
-from planc.optional.hunt.findings.finding_store import FindingStore
-from planc.optional.hunt.incidents.opening import episodes
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.plans.syntax_node_helpers import name
-from planc.optional.hunt.points.scripts import Scripts
-from planc.optional.hunt.points.subjects import subjects_of
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.scenarios.fault_model import clusters_of
-from planc.optional.hunt.schedules.fault_schedule import ScheduledFault
-from planc.optional.hunt.trials.trial import Trial
+from planc.hunt.findings.finding_store import FindingStore
+from planc.hunt.incidents.opening import episodes
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.plans.syntax_node_helpers import name
+from planc.hunt.points.scripts import Scripts
+from planc.hunt.points.subjects import subjects_of
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.scenarios.fault_model import clusters_of
+from planc.hunt.schedules.fault_schedule import ScheduledFault
+from planc.hunt.trials.trial import Trial
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.project.project import Project

@@ -14,11 +14,11 @@ from tests.commands.cli.conftest import Planc
 from tests.commands.hunt.schedules import fault
 
 from planc.execution.runner.pytest_supervisor import SAME_STOP_WITHIN
-from planc.optional.hunt.plans.syntax_node_helpers import GENERATED, any_one_of, duration, name
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.schedules.fault_schedule import ScheduledFault
-from planc.optional.hunt.trials.trial import Trial
-from planc.optional.hunt.trials.trial_executor import local_executor
+from planc.hunt.plans.syntax_node_helpers import GENERATED, any_one_of, duration, name
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.schedules.fault_schedule import ScheduledFault
+from planc.hunt.trials.trial import Trial
+from planc.hunt.trials.trial_executor import local_executor
 from planc.project.project import Project
 from planc.syntax import nodes as n
 

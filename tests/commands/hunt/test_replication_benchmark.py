@@ -11,11 +11,11 @@ from tests.benchmarks.replication import first_plan
 from tests.benchmarks.replication.run import AIMED, CASES
 
 from planc.cli.main import main
-from planc.optional.hunt.corpus_progress import Progress
-from planc.optional.hunt.incidents.episode_queue import EpisodeQueue
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.schedules.trial_generator import TrialGenerator
-from planc.optional.hunt.trials.trial_executor import local_executor
+from planc.hunt.corpus_progress import Progress
+from planc.hunt.incidents.episode_queue import EpisodeQueue
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.schedules.trial_generator import TrialGenerator
+from planc.hunt.trials.trial_executor import local_executor
 from planc.project.project import Project
 
 

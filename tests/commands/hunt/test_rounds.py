@@ -9,14 +9,14 @@ from pathlib import Path
 import pytest
 from tests.commands.cli.conftest import Planc
 
-from planc.optional.hunt.incidents.opening_rounds import Outcome
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.plans.syntax_node_helpers import GENERATED, name
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.schedules.fault_schedule import ScheduledFault
-from planc.optional.hunt.trials.trial import Episode, Trial
-from planc.optional.hunt.trials.trial_executor import local_executor
-from planc.optional.hunt.trials.trial_result import TrialResult
+from planc.hunt.incidents.opening_rounds import EpisodeOutcome
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.plans.syntax_node_helpers import GENERATED, name
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.schedules.fault_schedule import ScheduledFault
+from planc.hunt.trials.trial import Episode, Trial
+from planc.hunt.trials.trial_executor import local_executor
+from planc.hunt.trials.trial_result import TrialResult
 from planc.project.project import Project
 from planc.syntax import nodes as n
 from planc.vocabulary.incidents import RESTART
@@ -181,7 +181,10 @@ def test_a_healthy_service_passes_every_round_also_in_a_saved_plan(planc: Planc)
 def test_at_least_once_leaves_nothing_open() -> None:
     check = ONCE.replace("exactly", "at least") + " within 10s"
     result = run(in_rounds("exits", "pause app", "crash app", check=check))
-    assert [each.outcome for each in result.rounds] == [Outcome.PASSED, Outcome.FAILED]
+    assert [each.outcome for each in result.rounds] == [
+        EpisodeOutcome.PASSED,
+        EpisodeOutcome.FAILED,
+    ]
 
 
 @pytest.mark.parametrize(

@@ -4,8 +4,8 @@ from random import Random
 
 import pytest
 
-from planc.optional.hunt.scenarios.fault_model import FaultKinds, FaultModel, infer_tolerated
-from planc.optional.hunt.schedules.fault_schedule_strategies import (
+from planc.hunt.scenarios.fault_model import FaultKinds, FaultModel, infer_tolerated
+from planc.hunt.schedules.fault_schedule_strategies import (
     applicable_strategies,
     generate_schedule,
 )

@@ -15,9 +15,9 @@ from tests.commands.hunt.test_peer_opening import LEADER, PEERS, compiled, round
 
 from planc.execution.runner.missing_results import why_no_result
 from planc.execution.runner.result import RunProgress, RunResult
-from planc.optional.hunt.exit_rule import exit_status
-from planc.optional.hunt.time_budget import Budget
-from planc.optional.hunt.time_shares import Account, TimeShares
+from planc.hunt.exit_rule import exit_status
+from planc.hunt.time_budget import Budget
+from planc.hunt.time_shares import Account, TimeShares
 
 CUT_OFF, FAILS_OVER = "web has its leader cut off", "web fails over"
 

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from tests.commands.cli.conftest import Planc
 
-from planc.optional.hunt.plans.written_plan import WrittenPlan
+from planc.hunt.plans.written_plan import WrittenPlan
 
 NODE = """
 import asyncio, json, os

@@ -3,8 +3,8 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc.optional.hunt.findings.failure_signature import Cause, Signature, Symptom
-from planc.optional.hunt.findings.signature_comments import (
+from planc.hunt.findings.failure_signature import Cause, Signature, Symptom
+from planc.hunt.findings.signature_comments import (
     heading_lines,
     read_signature,
     scenario_lines,

@@ -11,19 +11,19 @@ from random import Random
 import pytest
 
 from planc.cli.main import main
-from planc.optional.hunt.findings.failure_confirmation import Confirmer
-from planc.optional.hunt.findings.failure_triage import Triage
-from planc.optional.hunt.findings.finding_store import FindingStore
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.plans.syntax_node_helpers import words_in
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.schedules.stack_schedules import stack_schedule
-from planc.optional.hunt.schedules.trial_generator import TrialGenerator
-from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedules
-from planc.optional.hunt.stats import HuntStats
-from planc.optional.hunt.trials.trial import PlanFile, Trial
-from planc.optional.hunt.trials.trial_executor import compile_plan
-from planc.optional.hunt.trials.trial_result import TrialResult, TrialViolation
+from planc.hunt.findings.failure_confirmation import Confirmer
+from planc.hunt.findings.failure_triage import Triage
+from planc.hunt.findings.finding_store import FindingStore
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.plans.syntax_node_helpers import words_in
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.schedules.stack_schedules import stack_schedule
+from planc.hunt.schedules.trial_generator import TrialGenerator
+from planc.hunt.schedules.unresolved_schedules import UnresolvedSchedules
+from planc.hunt.stats import HuntStats
+from planc.hunt.trials.trial import PlanFile, Trial
+from planc.hunt.trials.trial_executor import compile_plan
+from planc.hunt.trials.trial_result import TrialResult, TrialViolation
 from planc.project.project import Project
 
 STACK = """plan "A stack"

@@ -10,19 +10,23 @@ from pathlib import Path
 import pytest
 from tests.commands.hunt.test_opening import PLAN
 
-from planc.optional.hunt.corpus import Corpus
-from planc.optional.hunt.corpus_progress import Progress
-from planc.optional.hunt.incidents.episode_queue import EpisodeQueue
-from planc.optional.hunt.incidents.opening_rounds import Outcome, Round
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.scenarios.unclaimed_faults import scheduled_unclaimed
-from planc.optional.hunt.schedules.trial_generator import TrialGenerator
-from planc.optional.hunt.stages import Dispatcher, Stage
-from planc.optional.hunt.stats import HuntStats
-from planc.optional.hunt.trials.trial_result import TrialResult, TrialViolation
+from planc.hunt.corpus import Corpus
+from planc.hunt.corpus_progress import Progress
+from planc.hunt.incidents.episode_queue import EpisodeQueue
+from planc.hunt.incidents.opening_rounds import EpisodeOutcome, Round
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.scenarios.unclaimed_faults import scheduled_unclaimed
+from planc.hunt.schedules.trial_generator import TrialGenerator
+from planc.hunt.stages import Dispatcher, Stage
+from planc.hunt.stats import HuntStats
+from planc.hunt.trials.trial_result import TrialResult, TrialViolation
 from planc.project.project import Project
 
-PASS, FAIL, OPEN = Round(Outcome.PASSED), Round(Outcome.FAILED), Round(Outcome.NOT_TRIED)
+PASS, FAIL, OPEN = (
+    Round(EpisodeOutcome.PASSED),
+    Round(EpisodeOutcome.FAILED),
+    Round(EpisodeOutcome.NOT_TRIED),
+)
 LOCAL = ("local", "")
 
 

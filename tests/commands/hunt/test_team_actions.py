@@ -5,7 +5,7 @@ from tests.commands.hunt.test_opening import folder, hunt, place  # noqa: F401
 from tests.commands.hunt.test_outcomes import PASSED, failed
 from tests.commands.hunt.test_peer_opening import LEADER, PEERS, compiled
 
-from planc.optional.hunt.exit_rule import exit_status
+from planc.hunt.exit_rule import exit_status
 
 REQUEST = 'wait until http POST "{url(web.app1, http)}/compact" within 5s'
 CHECKED = f"{REQUEST}\n eventually within 5s ready(web.app2)"

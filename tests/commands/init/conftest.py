@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from planc.optional.init.printing.stack_plan import StackPlan
-from planc.optional.init.service.library_printer import StartLibrary
+from planc.init.printing.stack_plan import StackPlan
+from planc.init.service.library_printer import StartLibrary
 from planc_grammar.core import CORE
 from support.core_keywords import keywords_in, keywords_in_fragment
 

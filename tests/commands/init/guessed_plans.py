@@ -7,17 +7,17 @@ from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 
-from planc.optional.init.guessing.stack_survey import StackSurvey, SurveyOrder
-from planc.optional.init.learning.learner import Learner
-from planc.optional.init.learning.stack_facts import StackFacts
-from planc.optional.init.learning.stores.system_stores import SystemStores
-from planc.optional.init.load_requests import guessed_requests
-from planc.optional.init.printing.plan_summary import summary_lines
-from planc.optional.init.printing.stack_plan import StackPlan
-from planc.optional.init.recording.exchanges import Answer, EntryPoint, Recording, SentRequest
-from planc.optional.init.recording.plan_client import Send, send_to
-from planc.optional.init.recording.survey.entries import Entry, Guesses
-from planc_formats.optional.compose.loader import load_stack
+from planc.init.guessing.stack_survey import StackSurvey, SurveyOrder
+from planc.init.learning.learner import Learner
+from planc.init.learning.stack_facts import StackFacts
+from planc.init.learning.stores.system_stores import SystemStores
+from planc.init.load_requests import guessed_requests
+from planc.init.printing.plan_summary import summary_lines
+from planc.init.printing.stack_plan import StackPlan
+from planc.init.recording.exchanges import Answer, EntryPoint, Recording, SentRequest
+from planc.init.recording.plan_client import Send, send_to
+from planc.init.recording.survey.entries import Guesses, SurveyedPort
+from planc_formats.compose.loader import load_stack
 from planc_host.node_networks import NodeNetworks, RunningNode
 
 LOOPBACK = "127.0.0.1"
@@ -38,7 +38,7 @@ class Clock:
 
 def guessed(port: int, documents: Mapping[str, str] | None = None) -> Guesses:
     root = Path.cwd()
-    entries = [Entry("api", port)]
+    entries = [SurveyedPort("api", port)]
     order = SurveyOrder(root, ["api"], entries, ["api"], [root], {}, dict(documents or {}), True)
     with closing(NodeNetworks([RunningNode("api", (LOOPBACK,), None)])) as networks:
         networks.ports = lambda service: [port]  # type: ignore[method-assign]

@@ -9,7 +9,7 @@ from base64 import b64encode
 from collections.abc import Mapping
 from urllib.parse import quote, unquote_plus, urlencode
 
-from planc.optional.init.recording.exchanges import SentRequest
+from planc.init.recording.exchanges import SentRequest
 
 TITLE = "Confidential merger"
 IN_HEAD = ["path", "query", "header", "cookie", "basic user", "basic password"]

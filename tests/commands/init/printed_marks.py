@@ -5,8 +5,8 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-from planc.optional.init.learning.stores.footprints import Mark
-from planc.optional.init.recording.survey.request_templates import NUMBER
+from planc.init.learning.stores.footprints import Mark
+from planc.init.recording.survey.request_templates import NUMBER
 from planc.syntax.printer import literal
 
 

@@ -16,8 +16,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from planc.optional.init.learning.stores.footprints import Replays
-from planc.optional.init.learning.stores.system_stores import SystemStores
+from planc.init.learning.stores.footprints import Replays
+from planc.init.learning.stores.system_stores import SystemStores
 
 
 @dataclass(frozen=True)

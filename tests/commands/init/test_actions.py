@@ -16,9 +16,9 @@ from tests.commands.init.test_learning import Person, sender
 from tests.commands.init.test_recorded_plans import both_ways, files_of, project, replayed_plan
 
 from planc.cli.main import main
-from planc.optional.init.recorded_plan.plan_printer import RecordedPlan
-from planc.optional.init.recorded_plan.running_stack import Touch
-from planc_formats.optional.compose.loader import load_stack
+from planc.init.recorded_plan.plan_printer import RecordedPlan
+from planc.init.recorded_plan.running_stack import Touch
+from planc_formats.compose.loader import load_stack
 
 __all__ = ["project"]
 

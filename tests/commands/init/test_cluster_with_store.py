@@ -10,10 +10,10 @@ from tests.commands.init import coordinated_nodes
 from tests.support.launch import planc
 
 from planc.cli.main import main
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.points.scripts import Scripts
-from planc.optional.hunt.points.subjects import subjects_of
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.points.scripts import Scripts
+from planc.hunt.points.subjects import subjects_of
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
 from planc.project.project import Project
 from planc.vocabulary.incidents import ALL_CRASH, NODE_ALONE, STALLED_NODE
 

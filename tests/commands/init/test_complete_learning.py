@@ -17,18 +17,18 @@ from tests.commands.init.recorded_shop import Shop
 from tests.commands.init.test_init_command import planc, require_sandbox
 from tests.commands.init.test_learning import ENTRY_POINT, Person, basic, learned, sender
 
-from planc.optional.init.binding import offers, replay
-from planc.optional.init.binding.acknowledgements import acknowledgement_of, is_accepted
-from planc.optional.init.binding.offers import Page
-from planc.optional.init.learning import learner, write_trials
-from planc.optional.init.learning.learned_load import Obstacle
-from planc.optional.init.learning.stores.sqlite_store import SqliteStore
-from planc.optional.init.load_requests import guessed_requests
-from planc.optional.init.printing.plan_summary import plan_notes, summary_lines
-from planc.optional.init.printing.request_printer import doubt
-from planc.optional.init.printing.stack_plan import StackPlan
-from planc.optional.init.printing.verdict_gaps import NO_WRITE
-from planc.optional.init.recording.exchanges import Answer, Exchange, Recording, SentRequest
+from planc.init.binding import offers, replay
+from planc.init.binding.acknowledgements import acknowledgement_of, is_accepted
+from planc.init.binding.offers import Page
+from planc.init.learning import learner, write_trials
+from planc.init.learning.learned_load import Obstacle
+from planc.init.learning.stores.sqlite_store import SqliteStore
+from planc.init.load_requests import guessed_requests
+from planc.init.printing.plan_summary import plan_notes, summary_lines
+from planc.init.printing.request_printer import doubt
+from planc.init.printing.stack_plan import StackPlan
+from planc.init.printing.verdict_gaps import NO_WRITE
+from planc.init.recording.exchanges import Answer, Exchange, Recording, SentRequest
 from planc.syntax.printer import printed
 
 WRITES = ["posts", "posts/import"]

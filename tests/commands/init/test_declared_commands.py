@@ -5,7 +5,7 @@ import os
 
 import pytest
 
-from planc.optional.init.service.declared_commands import (
+from planc.init.service.declared_commands import (
     Declared,
     declared,
     declared_below,

@@ -7,7 +7,7 @@ from typing import Any
 import jsonschema
 import pytest
 
-from planc.optional.init.recording.survey.example_values import NoExample, child, example_of
+from planc.init.recording.survey.example_values import NoExample, child, example_of
 from planc_formats.json_schema import Document
 
 NODE = {"$ref": "#/components/schemas/Node"}

@@ -6,7 +6,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from planc.optional.init.service import first_start
+from planc.init.service import first_start
 
 
 @pytest.mark.parametrize(

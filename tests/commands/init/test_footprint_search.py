@@ -6,16 +6,16 @@ from unittest.mock import Mock
 
 import pytest
 
-from planc.optional.init.binding.acknowledgements import Acknowledgement
-from planc.optional.init.learning.learned_load import ReadBack, Write
-from planc.optional.init.learning.stores.footprint_search import FootprintSearch
-from planc.optional.init.learning.stores.footprints import Query, Replays
-from planc.optional.init.learning.stores.library_queries import library_queries
-from planc.optional.init.learning.stores.selections import Selection
-from planc.optional.init.learning.stores.snapshots import Snapshot
-from planc.optional.init.learning.stores.store import Store
-from planc.optional.init.learning.stores.tables import Row, Table
-from planc.optional.init.printing.check_printer import CheckPrinter
+from planc.init.binding.acknowledgements import Acknowledgement
+from planc.init.learning.learned_load import ReadBack, Write
+from planc.init.learning.stores.footprint_search import FootprintSearch
+from planc.init.learning.stores.footprints import Query, Replays
+from planc.init.learning.stores.library_queries import library_queries
+from planc.init.learning.stores.selections import Selection
+from planc.init.learning.stores.snapshots import Snapshot
+from planc.init.learning.stores.store import Store
+from planc.init.learning.stores.tables import Row, Table
+from planc.init.printing.check_printer import CheckPrinter
 
 NUMBERS = (7310001, 7310002, 7310003)
 

@@ -5,8 +5,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from planc.optional.init.recorded_plan.made_up_replay import MadeUpReplay
-from planc.optional.init.recorded_plan.running_stack import Touch
+from planc.init.recorded_plan.made_up_replay import MadeUpReplay
+from planc.init.recorded_plan.running_stack import Touch
 
 PRICE, SHIPMENT = Touch("prices", "ADDED", ""), Touch("shipments", "ADDED", "")
 

@@ -16,11 +16,11 @@ import pytest
 from tests.commands.init.shop_session import REQUESTS
 
 from planc.errors import UsageError
-from planc.optional.init.recording import har_archive, traffic_filter
-from planc.optional.init.recording.bodies import MAX_BODY
-from planc.optional.init.recording.exchanges import EntryPoint, Recording, header
-from planc.optional.init.recording.har_file import read_har
-from planc_formats.optional.compose.loader import load_stack
+from planc.init.recording import har_archive, traffic_filter
+from planc.init.recording.bodies import MAX_BODY
+from planc.init.recording.exchanges import EntryPoint, Recording, header
+from planc.init.recording.har_file import read_har
+from planc_formats.compose.loader import load_stack
 
 SAVED = Path(__file__).parent / "recordings"
 SHOP = 'services: {shop: {image: x, ports: ["8080:8000"]}}'

@@ -13,23 +13,23 @@ import yaml
 
 from planc import pipeline
 from planc.cli.main import main
-from planc.optional.hunt.incidents.opening import episodes
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.points.scripts import Scripts
-from planc.optional.hunt.points.subjects import subjects_of
-from planc.optional.hunt.scenarios.base_scenario import BaseScenario
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.schedules.trial_generator import TrialGenerator
-from planc.optional.hunt.trials.trial import PlanFile, Trial
-from planc.optional.hunt.trials.trial_executor import compile_plan
-from planc.optional.init.learning.stack_facts import StackFacts
-from planc.optional.init.printing.draft import ListedWrite
-from planc.optional.init.printing.incident_scenarios import Exercise, IncidentScenarios
-from planc.optional.init.starting.stack_names import StackNames
+from planc.hunt.incidents.opening import episodes
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.points.scripts import Scripts
+from planc.hunt.points.subjects import subjects_of
+from planc.hunt.scenarios.base_scenario import BaseScenario
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.schedules.trial_generator import TrialGenerator
+from planc.hunt.trials.trial import PlanFile, Trial
+from planc.hunt.trials.trial_executor import compile_plan
+from planc.init.learning.stack_facts import StackFacts
+from planc.init.printing.draft import ListedWrite
+from planc.init.printing.incident_scenarios import Exercise, IncidentScenarios
+from planc.init.starting.stack_names import StackNames
 from planc.project.project import Project
 from planc.tools.format import format_source
 from planc.vocabulary.faults import FAULTS
-from planc_formats.optional.compose.loader import load_stack
+from planc_formats.compose.loader import load_stack
 
 LINKS = [("web", "db"), ("web", "cache"), ("worker", "db")]
 DECLARATIONS = """

@@ -13,18 +13,18 @@ from pathlib import Path
 import pytest
 
 from planc.cli.engine_options import Place
+from planc.cli.init import command_route, compose_route
 from planc.cli.main import main
-from planc.optional.cli.init import command_route, compose_route
-from planc.optional.init.learning.stack_facts import StackFacts
-from planc.optional.init.printing.plan_summary import plan_notes
-from planc.optional.init.printing.stack_plan import StackPlan
-from planc.optional.init.recording.exchanges import EntryPoint
-from planc.optional.init.service.first_start import OpenPort, probed
-from planc.optional.init.service.library_printer import StartLibrary
-from planc.optional.init.service.library_stack import library_stack
-from planc.optional.init.service.start_options import StartOptions
-from planc.optional.init.service.wiring import wire
-from planc.optional.init.starting.stack_facts import long_running
+from planc.init.learning.stack_facts import StackFacts
+from planc.init.printing.plan_summary import plan_notes
+from planc.init.printing.stack_plan import StackPlan
+from planc.init.recording.exchanges import EntryPoint
+from planc.init.service.first_start import OpenPort, probed
+from planc.init.service.library_printer import StartLibrary
+from planc.init.service.library_stack import library_stack
+from planc.init.service.start_options import StartOptions
+from planc.init.service.wiring import wire
+from planc.init.starting.stack_facts import long_running
 
 PROCFILE = "web: touch ran && python3 app.py --port $PORT\nrelease: python3 migrate.py\n"
 DATABASES = "services:\n  db: {image: 'postgres:16'}\n  cache: {image: redis}\n"

@@ -10,18 +10,18 @@ from pathlib import Path
 import pytest
 
 from planc.cli.engine_options import Place
+from planc.cli.init import compose_route
 from planc.cli.main import main
 from planc.cli.output.progress import NoticeDisplay
-from planc.optional.cli.init import compose_route
-from planc.optional.init import project_files
-from planc.optional.init.learning.stack_facts import StackFacts
-from planc.optional.init.learning.stack_observer import StackObserver
-from planc.optional.init.recording.survey.entries import Guesses
-from planc.optional.init.starting.stack_session import NotObserved, StackSessions
+from planc.init import project_files
+from planc.init.learning.stack_facts import StackFacts
+from planc.init.learning.stack_observer import StackObserver
+from planc.init.recording.survey.entries import Guesses
+from planc.init.starting.stack_session import NotObserved, StackSessions
 from planc_formats.build_context import IgnoreRules
-from planc_formats.optional.compose.loader import DEFAULT_FILES
+from planc_formats.compose.loader import DEFAULT_FILES
+from planc_runtime.backends.docker.images.context_archive import ContextArchive
 from planc_runtime.engine.startup.own_files import OwnFiles
-from planc_runtime.optional.backends.docker.images.context_archive import ContextArchive
 
 SUITE = Path(__file__).parents[3] / "plans/compose"
 STACK = """\

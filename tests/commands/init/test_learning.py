@@ -18,32 +18,32 @@ import pytest
 from tests.commands.init import recorded_shop
 from tests.commands.init.recorded_shop import ADMIN_PASSWORD, API_KEY, Shop
 
+from planc.cli.init.learned_plan import describe
 from planc.cli.main import main
-from planc.optional.cli.init.learned_plan import describe
-from planc.optional.init.binding import replay
-from planc.optional.init.binding.offers import Page
-from planc.optional.init.binding.steps import BoundRequests
-from planc.optional.init.learning import write_trials
-from planc.optional.init.learning.learner import Learner
-from planc.optional.init.learning.stack_facts import StackFacts
-from planc.optional.init.learning.stores.store import Store
-from planc.optional.init.learning.stores.system_stores import SystemStores
-from planc.optional.init.load_requests import recorded_requests
-from planc.optional.init.printing.plan_summary import secret_places, summary_lines
-from planc.optional.init.printing.stack_plan import StackPlan
-from planc.optional.init.project_files import StackProject, project_settings
-from planc.optional.init.recorded_plan.replayed_recording import ReplayedRecording
-from planc.optional.init.recorded_plan.replays import replay_recording
-from planc.optional.init.recorded_plan.running_stack import Stores
-from planc.optional.init.recording.exchanges import (
+from planc.init.binding import replay
+from planc.init.binding.offers import Page
+from planc.init.binding.steps import BoundRequests
+from planc.init.learning import write_trials
+from planc.init.learning.learner import Learner
+from planc.init.learning.stack_facts import StackFacts
+from planc.init.learning.stores.store import Store
+from planc.init.learning.stores.system_stores import SystemStores
+from planc.init.load_requests import recorded_requests
+from planc.init.printing.plan_summary import secret_places, summary_lines
+from planc.init.printing.stack_plan import StackPlan
+from planc.init.project_files import StackProject, project_settings
+from planc.init.recorded_plan.replayed_recording import ReplayedRecording
+from planc.init.recorded_plan.replays import replay_recording
+from planc.init.recorded_plan.running_stack import Stores
+from planc.init.recording.exchanges import (
     Answer,
     EntryPoint,
     Exchange,
     Recording,
     SentRequest,
 )
-from planc.optional.init.recording.plan_client import Send
-from planc_formats.optional.compose.loader import load_stack
+from planc.init.recording.plan_client import Send
+from planc_formats.compose.loader import load_stack
 
 ENTRY_POINT = EntryPoint("web", 8000)
 SERVICE = """service shop {

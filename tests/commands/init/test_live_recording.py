@@ -24,14 +24,14 @@ from tests.support.docker import require_engine
 from planc.config import Config
 from planc.errors import UsageError
 from planc.execution.runner.pytest_supervisor import SilentObserver
-from planc.optional.init.recording import live_recording
-from planc.optional.init.recording.exchanges import EntryPoint, Recording
-from planc.optional.init.recording.live_recording import await_answers, record
-from planc.optional.init.recording.sources import source_of
-from planc.optional.init.starting.held_stack import hold
-from planc.optional.init.starting.stack_session import NotObserved, StackSessions
-from planc_formats.optional.compose.loader import load_stack
-from planc_runtime.sandbox_request import Gaps
+from planc.init.recording import live_recording
+from planc.init.recording.exchanges import EntryPoint, Recording
+from planc.init.recording.live_recording import await_answers, record
+from planc.init.recording.sources import source_of
+from planc.init.starting.held_stack import hold
+from planc.init.starting.stack_session import NotObserved, StackSessions
+from planc_formats.compose.loader import load_stack
+from planc_runtime.backend_support.sandbox_request import Gaps
 
 PYTHON = Path(sys.executable).resolve()
 COMPOSE = """

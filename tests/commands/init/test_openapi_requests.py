@@ -10,7 +10,7 @@ import httpx
 from fastapi import Cookie, FastAPI, Header, Path, Query
 from pydantic import BaseModel, Field, HttpUrl
 
-from planc.optional.init.recording.survey.openapi_requests import read_api
+from planc.init.recording.survey.openapi_requests import read_api
 from planc_formats.json_schema import Document
 
 app = FastAPI()

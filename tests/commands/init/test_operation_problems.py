@@ -9,18 +9,18 @@ import pytest
 from tests.commands.init.test_learning import plan_of
 
 from planc.execution.runner.pytest_supervisor import SilentObserver
-from planc.optional.init import project_files
-from planc.optional.init.learning import write_trials
-from planc.optional.init.learning.file_facts import file_facts
-from planc.optional.init.learning.stack_facts import StackFacts
-from planc.optional.init.learning.stack_observer import StackObserver
-from planc.optional.init.printing.draft import Moment
-from planc.optional.init.printing.plan_summary import summary_lines
-from planc.optional.init.printing.stack_plan import StackPlan
-from planc.optional.init.recording.survey.entries import Guesses
-from planc.optional.init.recording.survey.request_templates import Request
-from planc.optional.init.starting.stack_session import NotObserved, SessionResult, StackSessions
-from planc.optional.init.trying.plan_trial import prune
+from planc.init import project_files
+from planc.init.learning import write_trials
+from planc.init.learning.file_facts import file_facts
+from planc.init.learning.stack_facts import StackFacts
+from planc.init.learning.stack_observer import StackObserver
+from planc.init.printing.draft import Moment
+from planc.init.printing.plan_summary import summary_lines
+from planc.init.printing.stack_plan import StackPlan
+from planc.init.recording.survey.entries import Guesses
+from planc.init.recording.survey.request_templates import ExampleRequest
+from planc.init.starting.stack_session import NotObserved, SessionResult, StackSessions
+from planc.init.trying.plan_trial import prune
 from planc_runtime.results.summary import ExpectationSummary
 from planc_runtime.results.verdict_rule import Result
 
@@ -62,7 +62,7 @@ def test_a_request_from_the_files_that_does_not_compile_prevents_no_recording(
 ) -> None:
     def with_bad_request(*arguments: object) -> StackFacts:
         facts = file_facts(*arguments)
-        facts.assumed[0].requests.insert(0, (Request("search", "M-SEARCH", "/"), 500))
+        facts.assumed[0].requests.insert(0, (ExampleRequest("search", "M-SEARCH", "/"), 500))
         return facts
 
     monkeypatch.setattr(project_files, "file_facts", with_bad_request)

@@ -10,12 +10,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from planc.optional.init.printing.merging.plan_index import PlanIndex
-from planc.optional.init.printing.merging.plan_items import file_item
-from planc.optional.init.printing.merging.topics import checksums_of
-from planc.optional.init.printing.plan_files import PlanFiles
-from planc.optional.init.project_files import StackProject, errors_in, project_settings
-from planc.optional.init.recording_again import record_again
+from planc.init.printing.merging.plan_index import PlanIndex
+from planc.init.printing.merging.plan_items import file_item
+from planc.init.printing.merging.topics import checksums_of
+from planc.init.printing.plan_files import PlanFiles
+from planc.init.project_files import StackProject, errors_in, project_settings
+from planc.init.recording_again import record_again
 from planc.tools.format import format_source
 from planc_runtime.results.summary import ExpectationSummary
 from planc_runtime.results.verdict_rule import Result

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from planc.optional.init.learning import stores
-from planc.optional.init.service import wiring
-from planc.optional.init.system_project import starters, system_project
+from planc.init.learning import stores
+from planc.init.service import wiring
+from planc.init.system_project import starters, system_project
 from planc_host import bundled_libraries
 from planc_vocabulary.products import PRODUCTS, Product, bundled_servers, product_named
 
@@ -96,7 +96,7 @@ TOY_FILES = {
     "libraries/toybase.plan": 'library "toybase"\n',
     "libraries/starters/toybase.plan": 'plan "Toys are kept"\n',
     "stores/toybase_store.py": """
-from planc_runtime.optional.databases.servers import RefusedLogin
+from planc_runtime.databases.servers import RefusedLogin
 
 def stores_of(server, login):
     server.host.node.tried.append([server.port, login.user, login.password])
@@ -109,12 +109,12 @@ from pathlib import Path
 from types import SimpleNamespace as Fake
 
 import planc_libraries
-from planc.optional.init.learning import stores
-from planc.optional.init.learning.stores.system_stores import SystemStores
-from planc.optional.init.recording.survey.api_discovery import is_database
-from planc.optional.init.service.wiring import suggested, wire
-from planc.optional.init.system_project import system_project
-from planc_formats.optional.compose.ports import named_ports
+from planc.init.learning import stores
+from planc.init.learning.stores.system_stores import SystemStores
+from planc.init.recording.survey.api_discovery import is_database
+from planc.init.service.wiring import suggested, wire
+from planc.init.system_project import system_project
+from planc_formats.compose.ports import named_ports
 from planc_host.program_lookup import driver_extras
 from planc_runtime.interfaces.node import Launch
 

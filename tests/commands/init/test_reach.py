@@ -7,12 +7,12 @@ from tests.commands.init.recorded_shop import Shop
 from tests.commands.init.test_learning import Person, bearer
 from tests.commands.init.test_recorded_plans import InProcess, files_of, project  # noqa: F401
 
-from planc.optional.init.recorded_plan.plan_printer import RecordedPlan
-from planc.optional.init.recorded_plan.reach import Reach, reach_of
-from planc.optional.init.recorded_plan.replays import replay_recording
-from planc.optional.init.recorded_plan.running_stack import Stores
-from planc.optional.init.recording.exchanges import Recording
-from planc_formats.optional.compose.loader import load_stack
+from planc.init.recorded_plan.plan_printer import RecordedPlan
+from planc.init.recorded_plan.reach import Reach, reach_of
+from planc.init.recorded_plan.replays import replay_recording
+from planc.init.recorded_plan.running_stack import Stores
+from planc.init.recording.exchanges import Recording
+from planc_formats.compose.loader import load_stack
 
 LINKS = [
     ("worker", "mailer"),

@@ -11,19 +11,19 @@ from tests.commands.init import notes_api
 from tests.commands.init.guessed_plans import Clock, guessed, learned, summary_of
 
 from planc.cli.main import main
-from planc.optional.hunt.plans.syntax_node_helpers import has_upgrade
-from planc.optional.hunt.scenarios.base_scenario import Load
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.init.guessing import operation_trials, visitor
-from planc.optional.init.learning import learner, write_trials
-from planc.optional.init.learning.stores.footprints import Mark, Query, Reader
-from planc.optional.init.printing.stack_plan import StackPlan
-from planc.optional.init.recording.exchanges import Answer, EntryPoint, SentRequest
-from planc.optional.init.recording.plan_client import Send
-from planc.optional.init.recording.survey import responding_ports
-from planc.optional.init.recording.survey.request_templates import NUMBER
+from planc.hunt.plans.syntax_node_helpers import has_upgrade
+from planc.hunt.scenarios.base_scenario import Load
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.init.guessing import operation_trials, visitor
+from planc.init.learning import learner, write_trials
+from planc.init.learning.stores.footprints import Mark, Query, Reader
+from planc.init.printing.stack_plan import StackPlan
+from planc.init.recording.exchanges import Answer, EntryPoint, SentRequest
+from planc.init.recording.plan_client import Send
+from planc.init.recording.survey import responding_ports
+from planc.init.recording.survey.request_templates import NUMBER
 from planc.project.project import Project
-from planc_formats.optional.compose.loader import load_stack
+from planc_formats.compose.loader import load_stack
 
 SERVICE = """service notes {
   python "notes_api:main"

@@ -19,23 +19,23 @@ from tests.commands.init.recorded_shop import ADMIN_PASSWORD, API_KEY, Shop
 from tests.commands.init.test_learning import CASES, OWN_PASSWORD, Person, bearer, sanitized, sender
 from tests.commands.init.test_recorded_values import keys_of, recorded
 
-from planc.optional.init.binding.steps import Fixed, Slot
-from planc.optional.init.project_files import stack_project
-from planc.optional.init.recorded_plan.dates import relative_date
-from planc.optional.init.recorded_plan.plan_printer import RecordedPlan
-from planc.optional.init.recorded_plan.replayed_recording import Purpose, ReplayedRecording, Request
-from planc.optional.init.recorded_plan.replays import (
+from planc.init.binding.steps import Fixed, Slot
+from planc.init.project_files import stack_project
+from planc.init.recorded_plan.dates import relative_date
+from planc.init.recorded_plan.plan_printer import RecordedPlan
+from planc.init.recorded_plan.replayed_recording import Purpose, ReplayedRecording, ReplayedRequest
+from planc.init.recorded_plan.replays import (
     _find_purposes,
     _without_idle_reads,
     replay_recording,
 )
-from planc.optional.init.recorded_plan.running_stack import Stores, Touch
-from planc.optional.init.recorded_plan.slow_jobs import find_slow_jobs
-from planc.optional.init.recorded_plan_files import RecordedPlanFiles
-from planc.optional.init.recording.exchanges import Recording
-from planc.optional.init.recording.kept_recording import KeptRecording
-from planc_formats.optional.compose.loader import load_stack
-from planc_runtime.plan.dates import date_after
+from planc.init.recorded_plan.running_stack import Stores, Touch
+from planc.init.recorded_plan.slow_jobs import find_slow_jobs
+from planc.init.recorded_plan_files import RecordedPlanFiles
+from planc.init.recording.exchanges import Recording
+from planc.init.recording.kept_recording import KeptRecording
+from planc_formats.compose.loader import load_stack
+from planc_runtime.plan.functions.dates import date_after
 
 both_ways = pytest.mark.parametrize("restores", [True, False], ids=["restored", "once"])
 
@@ -561,10 +561,10 @@ def test_the_secret_name_of_an_account_is_in_no_path():
 def test_a_link_that_logs_in_is_declared_a_write_only_for_a_new_record(
     of_user, of_session, purpose
 ):
-    sign_up = Request(
+    sign_up = ReplayedRequest(
         MagicMock(is_read=False), 0, Purpose.WRITE, effect={Touch("users", "ADDED", "")}
     )
-    link = Request(MagicMock(action="", answer=Mock(status=302)), 0, Purpose.READ)
+    link = ReplayedRequest(MagicMock(action="", answer=Mock(status=302)), 0, Purpose.READ)
     link.effect = {Touch("users", of_user, ""), Touch("sessions", of_session, "")}
 
     _find_purposes(

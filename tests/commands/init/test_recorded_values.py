@@ -37,18 +37,18 @@ from tests.commands.init.test_learning import (
     sender,
 )
 
-from planc.optional.cli.init.secret_notices import keep_secrets
-from planc.optional.init.binding.acknowledgements import Acknowledgement
-from planc.optional.init.binding.credentials import Credentials
-from planc.optional.init.binding.made_up_values import MadeUpValues
-from planc.optional.init.learning import learner, write_trials
-from planc.optional.init.load_requests import recorded_requests
-from planc.optional.init.printing.plan_summary import summary_lines
-from planc.optional.init.printing.stack_plan import StackPlan
-from planc.optional.init.project_files import StackProject, project_settings
-from planc.optional.init.recorded_plan.replays import replay_recording
-from planc.optional.init.recording.exchanges import Exchange, Recording
-from planc.optional.init.service.library_secrets import without_secrets
+from planc.cli.init.secret_notices import keep_secrets
+from planc.init.binding.acknowledgements import Acknowledgement
+from planc.init.binding.credentials import Credentials
+from planc.init.binding.made_up_values import MadeUpValues
+from planc.init.learning import learner, write_trials
+from planc.init.load_requests import recorded_requests
+from planc.init.printing.plan_summary import summary_lines
+from planc.init.printing.stack_plan import StackPlan
+from planc.init.project_files import StackProject, project_settings
+from planc.init.recorded_plan.replays import replay_recording
+from planc.init.recording.exchanges import Exchange, Recording
+from planc.init.service.library_secrets import without_secrets
 from planc.syntax.printer import literal
 from planc_host.kept_secrets import export_kept_secrets, kept_secrets, secrets_file
 from planc_host.output_folders import BUILD_OUTPUTS, BUILD_RECORDS

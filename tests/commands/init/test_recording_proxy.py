@@ -15,10 +15,10 @@ import pytest
 from tests.commands.init.browsed_shop import LARGE, Server, Shop
 from websockets.sync.client import connect
 
-from planc.optional.init.recording.entry_points import ServicePort
-from planc.optional.init.recording.proxy_ports import reserve
-from planc.optional.init.recording.recording_proxy import Forwarding, RecordingProxy
-from planc.optional.init.recording.traffic_filter import (
+from planc.init.recording.entry_points import ServicePort
+from planc.init.recording.proxy_ports import reserve
+from planc.init.recording.recording_proxy import Forwarding, RecordingProxy
+from planc.init.recording.traffic_filter import (
     Captured,
     LeftOut,
     Origin,

@@ -25,18 +25,18 @@ from tests.commands.init.guessed_plans import LOOPBACK, http_to, summary_of
 from tests.commands.init.test_learning import load_of, replayed_from
 
 from planc.cli.main import main
-from planc.optional.init.binding.bodies import MAX_BINARY
-from planc.optional.init.learning import learner, write_trials
-from planc.optional.init.load_requests import guessed_requests, recorded_requests
-from planc.optional.init.printing.stack_plan import StackPlan
-from planc.optional.init.recording.exchanges import (
+from planc.init.binding.bodies import MAX_BINARY
+from planc.init.learning import learner, write_trials
+from planc.init.load_requests import guessed_requests, recorded_requests
+from planc.init.printing.stack_plan import StackPlan
+from planc.init.recording.exchanges import (
     Answer,
     EntryPoint,
     Exchange,
     Recording,
     SentRequest,
 )
-from planc.optional.init.recording.plan_client import ask
+from planc.init.recording.plan_client import ask
 from planc_runtime.clients.errors import NoResponse
 
 ENTRY_POINT = EntryPoint("web", 8000, "localhost:8000")

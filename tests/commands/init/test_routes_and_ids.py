@@ -9,12 +9,12 @@ from tests.commands.init.task_board import Board
 from tests.commands.init.test_complete_learning import OpenDatabase, project
 from tests.commands.init.test_learning import ENTRY_POINT, Person, sender
 
-from planc.optional.init.binding.acknowledgements import acknowledgement_of, is_accepted
-from planc.optional.init.binding.offers import Page
-from planc.optional.init.binding.steps import BoundRequests, Unique
-from planc.optional.init.load_requests import guessed_requests
-from planc.optional.init.printing.request_printer import doubt
-from planc.optional.init.recording.exchanges import Answer, Exchange, Recording, SentRequest
+from planc.init.binding.acknowledgements import acknowledgement_of, is_accepted
+from planc.init.binding.offers import Page
+from planc.init.binding.steps import BoundRequests, Unique
+from planc.init.load_requests import guessed_requests
+from planc.init.printing.request_printer import doubt
+from planc.init.recording.exchanges import Answer, Exchange, Recording, SentRequest
 from planc.syntax.printer import printed
 
 __all__ = ["project"]

@@ -20,16 +20,16 @@ from pydantic import BaseModel, Field
 from tests.commands.init.guessed_plans import LOOPBACK, Clock, guessed, http_to, learned, summary_of
 
 from planc.cli.main import main
-from planc.optional.init.binding.offers import Page
-from planc.optional.init.guessing import operation_trials
-from planc.optional.init.guessing.body_repairs import repaired
-from planc.optional.init.guessing.example_bodies import examples_in
-from planc.optional.init.guessing.source_hints import SourceHints, add_hints
-from planc.optional.init.learning import learner, read_back_lists, write_trials
-from planc.optional.init.printing.stack_plan import StackPlan
-from planc.optional.init.recording.exchanges import Answer, EntryPoint
-from planc.optional.init.recording.plan_client import Send
-from planc.optional.init.recording.survey.request_templates import KEY, NUMBER, Request
+from planc.init.binding.offers import Page
+from planc.init.guessing import operation_trials
+from planc.init.guessing.body_repairs import repaired
+from planc.init.guessing.example_bodies import examples_in
+from planc.init.guessing.source_hints import SourceHints, add_hints
+from planc.init.learning import learner, read_back_lists, write_trials
+from planc.init.printing.stack_plan import StackPlan
+from planc.init.recording.exchanges import Answer, EntryPoint
+from planc.init.recording.plan_client import Send
+from planc.init.recording.survey.request_templates import KEY, NUMBER, ExampleRequest
 
 Serve = Callable[[Any], int]
 
@@ -375,7 +375,7 @@ def test_a_body_is_corrected_and_has_no_invented_field(serve: Serve) -> None:
 def test_validation_errors_name_the_fields(errors: Any, body: Any) -> None:
     response = Page(Answer(400, text=json.dumps(errors)))
 
-    request = repaired(Request("", "POST", "/", json=[{"x": 1}]), response)
+    request = repaired(ExampleRequest("", "POST", "/", json=[{"x": 1}]), response)
 
     assert (request and request.json[0]) == body
 
@@ -415,7 +415,7 @@ def test_reflection_gives_the_methods_of_a_grpc_server() -> None:
     pytest.importorskip("grpclib")
     from tests.commands.init.notes_server import serving
 
-    from planc.optional.init.guessing.grpc_methods import GrpcSender
+    from planc.init.guessing.grpc_methods import GrpcSender
 
     with serving(LOOPBACK, 0) as first, serving(LOOPBACK, 0) as second:
         sender = GrpcSender(LOOPBACK, EntryPoint("api", second), float("inf"))

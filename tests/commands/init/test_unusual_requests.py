@@ -12,9 +12,9 @@ from tests.commands.init.test_complete_learning import OpenDatabase, project
 from tests.commands.init.test_learning import ENTRY_POINT, Person, sender
 from tests.commands.init.test_routes_and_ids import FORM, bound
 
-from planc.optional.init.binding.offers import Page
-from planc.optional.init.printing.plan_summary import summary_lines
-from planc.optional.init.recording.exchanges import Answer
+from planc.init.binding.offers import Page
+from planc.init.printing.plan_summary import summary_lines
+from planc.init.recording.exchanges import Answer
 
 __all__ = ["project"]
 PASSWORD = "Garden-path-41"

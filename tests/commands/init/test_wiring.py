@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from planc.errors import UsageError
-from planc.optional.init.service import wiring
-from planc.optional.init.service.wiring import Wiring, suggested, wire
+from planc.init.service import wiring
+from planc.init.service.wiring import Wiring, suggested, wire
 
 Wire = Callable[..., Wiring]
 PG = "postgres.test:5432"

@@ -11,10 +11,10 @@ import pytest
 from tests.runtime.report.conftest import summary
 
 from planc.cli.console import rich_console
+from planc.cli.output.bug_matrix import show
 from planc.execution.runner.violation_classification import Violation, read_violations
-from planc.optional.cli.output.bug_matrix import show
-from planc.optional.mutate.planted import report
-from planc.optional.mutate.planted.matrix import HEALTHY, Cell, Matrix, build
+from planc.mutate.planted import report
+from planc.mutate.planted.matrix import HEALTHY, Cell, Matrix, build
 from planc.project.project import Compiled, CompiledPlan, CompiledScenario
 from planc_runtime.results.progress_messages import ScenarioResult
 

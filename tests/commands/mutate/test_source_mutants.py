@@ -12,10 +12,10 @@ from typing import Any
 import pytest
 
 from planc.execution.runner.result import RunProgress, RunResult
-from planc.optional.mutate.source import covered_lines
-from planc.optional.mutate.source.mutant_result import MutantVerdict, classify_run
-from planc.optional.mutate.source.operators import generate_mutants, sample_mutants
-from planc.optional.mutate.source.project_copies import ProjectCopies, is_inside_copy
+from planc.mutate.source import covered_lines
+from planc.mutate.source.mutant_result import MutantVerdict, classify_run
+from planc.mutate.source.operators import generate_mutants, sample_mutants
+from planc.mutate.source.project_copies import ProjectCopies, is_inside_copy
 from planc.project.project import Compiled, CompiledPlan
 from planc_runtime.results.progress_messages import ScenarioResult
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from planc.analysis.file_path_resolver import PathError, ResolvedPath, resolve
+from planc.analysis.loading.file_path_resolver import PathError, ResolvedPath, resolve
 
 
 @pytest.fixture

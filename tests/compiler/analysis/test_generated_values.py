@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from planc import model as m
-from planc.analysis import schema_file_loader
+from planc.analysis.expressions import schema_file_loader
 from planc.diagnostics import Diagnostic
-from planc.tools.diff.referenced_code_discovery import (
+from planc.tools.diff.files.referenced_code_discovery import (
     code_references,
     included_files,
     with_schema_refs,

@@ -15,8 +15,8 @@ from planc.config import Config, ConfigError, find_root
 from planc.config.flatten import flatten_config
 from planc.config.loader import load_config, read_plain
 from planc.config.validation import read
-from planc_formats.optional.compose.host_access import allowed_access
-from planc_runtime.project_settings import read_settings
+from planc_formats.compose.host_access import allowed_access
+from planc_runtime.session.project_settings import read_settings
 
 
 def load(tmp_path: Path, text: str) -> Config:

@@ -13,7 +13,7 @@ import pytest
 
 import planc_runtime.api as planc
 from planc import pipeline
-from planc_runtime.plan.bytecode_facts import facts_of
+from planc_runtime.plan.modules.bytecode_facts import facts_of
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_vocabulary.scenario_facts import Facts, Feature
 

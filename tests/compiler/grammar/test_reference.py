@@ -10,7 +10,7 @@ import pytest
 from planc.source.load import from_text
 from planc.syntax import parse
 from planc.syntax.lexer import LITERALS
-from planc_grammar.reference import Entry, marked_pages, read_pages, render, renewed
+from planc_grammar.reference import ReferenceEntry, marked_pages, read_pages, render, renewed
 from support.example_plans import plan_of_entry
 
 FOLDER = Path(__file__).parents[3] / "docs" / "reference"
@@ -20,7 +20,7 @@ ENTRIES = [entry for page in read_pages() for entry in page.entries]
 
 
 @pytest.mark.parametrize("entry", ENTRIES, ids=lambda entry: entry.title)
-def test_example_parses(entry: Entry) -> None:
+def test_example_parses(entry: ReferenceEntry) -> None:
     assert entry.example
     _, found = parse(from_text(plan_of_entry(entry)))
 

@@ -24,7 +24,7 @@ class Counting:
         self.built: list[str] = []
         original = build.Build.plan
 
-        def plan(this: Any, path: str, *, modules: bool) -> cache.Entry:
+        def plan(this: Any, path: str, *, modules: bool) -> cache.CacheEntry:
             self.built.append(path)
             return original(this, path, modules=modules)
 

@@ -3,11 +3,11 @@
 import pytest
 
 from planc.lint.fixes import apply
-from planc.optional.lsp.parsed_chunks import Chunk
 from planc.pipeline import check
 from planc.source.load import from_text
 from planc.syntax import parse
 from planc.tools.format import format_source, join_chunks
+from planc.tools.lsp.parsed_chunks import Chunk
 from support.running import ran
 
 SERVER = """

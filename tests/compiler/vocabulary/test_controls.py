@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from planc.vocabulary.expectations import HISTORY_PROPERTIES, NO_LOST_WRITES
-from planc_runtime.optional.controls.defects.registry import DEFECTS
+from planc_runtime.mutate.defects.registry import DEFECTS
 from planc_vocabulary.controls.argument_parser import ControlSettings, parse_control
 from planc_vocabulary.controls.catalog import CONTROLS
 from planc_vocabulary.controls.controls_by_property import (

@@ -13,28 +13,27 @@ LIST_OF_KINDS = re.compile(rf"[(\[{{]\s*{KIND}(?:,\s*{KIND})+")
 MAY_LIST = (
     # The table, and what a backend supports or implements.
     "grammar/planc_vocabulary/faults.py",
-    "compiler/planc/optional/kubernetes/",
+    "compiler/planc/execution/remote/kubernetes/",
     "compiler/planc/pipeline/backend_differences.py",
     "compiler/planc/vocabulary/backends/",
     "runtime/planc_runtime/api.py",
     "runtime/planc_runtime/backends/",
     "runtime/planc_runtime/faults/host_faults.py",
     "runtime/planc_runtime/faults/pod_faults.py",
-    "runtime/planc_runtime/optional/backends/",
-    "runtime/planc_runtime/optional/kubernetes/",
-    "runtime/planc_runtime/optional/linux/",
+    "runtime/planc_runtime/kubernetes_api/",
+    "runtime/planc_runtime/linux/",
     "runtime/planc_runtime/testing/conformance/",
     # The faults that a hunt generates, in their order and with their weights.
     "grammar/planc_vocabulary/hunt_faults.py",
-    "compiler/planc/optional/hunt/schedules/",
+    "compiler/planc/hunt/schedules/",
     "compiler/planc/vocabulary/incidents.py",
-    "runtime/planc_runtime/optional/points/trial_planning.py",
+    "runtime/planc_runtime/hunt/trial_planning.py",
     # The order of faults by severity.
-    "compiler/planc/optional/hunt/findings/finding_history.py",
-    "compiler/planc/tools/diff/fault_comparison.py",
+    "compiler/planc/hunt/findings/finding_history.py",
+    "compiler/planc/tools/diff/statements/fault_comparison.py",
     # Policies that only one module has.
     "compiler/planc/advice/forms.py",
-    "compiler/planc/optional/hunt/findings/trade_offs.py",
+    "compiler/planc/hunt/findings/trade_offs.py",
     "compiler/planc/lint/rules/faults_cancel.py",
 )
 

@@ -12,7 +12,7 @@ from planc.syntax.parser import parse
 from planc_grammar.editors.generated_files import files
 from planc_runtime import api
 from planc_runtime.checkers.measures.registry import implementations
-from planc_runtime.plan.expectations import Measure
+from planc_runtime.plan.statements.expectations import Measure
 from planc_vocabulary.measures import MEASURES, MEASURES_BY_LABEL, METRIC
 
 ROOT = Path(__file__).parents[3]

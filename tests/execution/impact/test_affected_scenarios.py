@@ -13,7 +13,7 @@ from planc.execution.impact.affected_scenarios import PlannedRun, analyze_impact
 from planc.execution.impact.line_coverage_store import RunConditions, record_measurements
 from planc.execution.impact.python_diff import first_executed_difference
 from planc.project.project import CompiledPlan, Project, compiled_plans
-from planc.tools.diff.referenced_code_discovery import imports
+from planc.tools.diff.files.referenced_code_discovery import imports
 from planc_runtime.results.progress_messages import ScenarioResult
 
 pytestmark = pytest.mark.process

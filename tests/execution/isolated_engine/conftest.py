@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from planc.optional.runner_image.on_engine import base_image
+from planc.execution.remote.runner_image.on_engine import base_image
 from support import emulation
 from support.docker import require_engine
 from support.isolated_engine import Laptop, isolated_engine, leftovers

@@ -9,9 +9,9 @@ from contextlib import ExitStack, closing, contextmanager
 
 import pytest
 
-from planc.optional.live.channel import Channel
-from planc_runtime.optional.remote import protocol
-from planc_runtime.optional.remote.outflow import WINDOW
+from planc.live.channel import Channel
+from planc_runtime.remote import protocol
+from planc_runtime.remote.outflow import WINDOW
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="loopback may deliver later")
 

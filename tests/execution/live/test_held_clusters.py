@@ -17,8 +17,8 @@ from xml.etree import ElementTree
 import httpx
 import pytest
 
-from planc.optional.live.channel import Channel
-from planc.optional.live.held_cluster import HeldCluster, Unresponsive
+from planc.live.channel import Channel
+from planc.live.held_cluster import HeldCluster, Unresponsive
 from support import launch
 from support.pidfd import pidfd_open
 
@@ -144,7 +144,7 @@ def test_a_block_must_meet_its_fault(project):
 
 
 def test_a_request_to_a_session_that_hangs_is_given_up(tmp_path, monkeypatch):
-    monkeypatch.setattr("planc.optional.live.held_cluster.SILENCE", 0)
+    monkeypatch.setattr("planc.live.held_cluster.SILENCE", 0)
     with closing(Channel()) as channel, pytest.raises(Unresponsive, match="has not responded"):
         HeldCluster(channel, tmp_path, is_remote=False).flush()
 

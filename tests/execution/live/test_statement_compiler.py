@@ -3,7 +3,7 @@
 import pytest
 
 from planc.errors import UsageError
-from planc.optional.live.statement_compiler import CompileError, PlanSnapshot
+from planc.live.statement_compiler import CompileError, PlanSnapshot
 
 LIBRARY = """library "two clusters"
 service web {

@@ -9,9 +9,9 @@ from functools import partial
 
 import pytest
 
-from planc_runtime.optional.remote import protocol
-from planc_runtime.optional.remote.channel_relay import ChannelRelay
-from planc_runtime.optional.remote.tunnel import Tunnel
+from planc_runtime.remote import protocol
+from planc_runtime.remote.channel_relay import ChannelRelay
+from planc_runtime.remote.tunnel import Tunnel
 
 
 def run(work):

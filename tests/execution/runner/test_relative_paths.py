@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from planc.cli.run_options import run_parser
-from planc.optional.cli.verbs import hunt
+from planc.cli.verbs import hunt
 from support import launch
 from support.docker import server_image
 

@@ -18,7 +18,7 @@ from planc.execution.runner.pytest_supervisor import PytestSession, SilentObserv
 from planc.execution.runner.request import RunRequest
 from planc.execution.runner.result import RunProgress, RunResult
 from planc_runtime.results.progress_messages import ScenarioResult
-from planc_runtime.session_request import SessionRequest
+from planc_runtime.session.request import SessionRequest
 
 pytestmark = [pytest.mark.cold, pytest.mark.process]
 

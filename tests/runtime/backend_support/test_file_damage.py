@@ -7,7 +7,7 @@ import pytest
 
 from planc_runtime.backend_support.file_damage import damage
 from planc_runtime.faults.file_damage import DAMAGES
-from planc_runtime.optional.linux.host_faults import bit_flips
+from planc_runtime.linux.host_faults import bit_flips
 
 
 @pytest.fixture

@@ -5,9 +5,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from planc_runtime.backends.external.seccomp_filter import SeccompFilter
 from planc_runtime.errors import CannotRun
-from planc_runtime.optional.backends.external.seccomp_filter import SeccompFilter
-from planc_runtime.optional.linux.syscalls import seccomp
+from planc_runtime.linux.syscalls import seccomp
 
 pytestmark = pytest.mark.system
 

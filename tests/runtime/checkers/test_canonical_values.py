@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.plan.value_formatting import as_text
+from planc_runtime.plan.values.value_formatting import as_text
 
 SCALARS = st.one_of(
     st.text(), st.integers(), st.booleans(), st.floats(allow_nan=False, allow_infinity=False),

@@ -24,21 +24,22 @@ import httpx
 import pytest
 
 import planc_runtime.api as planc
-from planc_runtime.clients import ClientSpec, Endpoint, HttpRequest, connect, http_body
+from planc_runtime.clients import ClientSpec, Endpoint, HttpRequest, connect
 from planc_runtime.clients.errors import NoResponse, NotSent
-from planc_runtime.clients.http_body import fields_of
-from planc_runtime.clients.http_step_client import STEP_HEADERS, send
+from planc_runtime.clients.http import body as http_body
+from planc_runtime.clients.http.body import fields_of
+from planc_runtime.clients.http.step_client import STEP_HEADERS, send
 from planc_runtime.clients.tls.certificate_authority import CertificateAuthority, key_pem
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.engine.clients import factory
 from planc_runtime.engine.nodes import probe_client
 from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.history import History, Outcome
-from planc_runtime.plan.entities import Operation
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.requests import NOTHING, Http
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Operation
+from planc_runtime.plan.declarations.requests import NOTHING, Http
+from planc_runtime.plan.expressions.expr import value_of
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.scope import Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
 
 GET = planc.http("GET", "/")

@@ -10,7 +10,7 @@ import socket
 import pytest
 
 from planc_runtime.clients.connect import connect
-from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.clients.spec import BalancedEndpoint, ClientSpec, OperationSpec
 
 GET = OperationSpec("get", (), build=lambda _: HttpRequest("GET", "/"))

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.clients import epoll_transport
+from planc_runtime.clients.tcp import epoll_transport
 
 
 class Listener:

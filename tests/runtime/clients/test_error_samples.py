@@ -11,8 +11,8 @@ from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.excerpts import WIDTH, excerpt
-from planc_runtime.plan.undecodable_body import Undecodable
+from planc_runtime.plan.expressions.undecodable_body import Undecodable
+from planc_runtime.plan.values.excerpts import WIDTH, excerpt
 
 
 def reply(text, status=500):

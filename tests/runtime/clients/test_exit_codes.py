@@ -8,12 +8,12 @@ import pytest
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec
-from planc_runtime.clients.command_transport import CommandTransport
+from planc_runtime.clients.programs.command_transport import CommandTransport
 from planc_runtime.clients.spec import Command
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.compiled_expr import compile_expr
-from planc_runtime.plan.status_code_extraction import statuses_in
+from planc_runtime.plan.expressions.compiled_expr import compile_expr
+from planc_runtime.plan.expressions.status_code_extraction import statuses_in
 
 pytestmark = pytest.mark.process
 

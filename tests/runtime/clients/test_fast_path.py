@@ -17,9 +17,9 @@ import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, connect
 from planc_runtime.engine.clients import factory
 from planc_runtime.history.history import History
-from planc_runtime.plan.entities import Operation
-from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Operation
+from planc_runtime.plan.expressions.expr import value_of
+from planc_runtime.plan.values.scope import Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
 from support import loop_clock
 

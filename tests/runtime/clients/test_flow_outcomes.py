@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 import planc_runtime.api as planc
-from planc_runtime.clients.flow_steps import flow_steps
+from planc_runtime.clients.flows.flow_steps import flow_steps
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from support.histories import class_of_error

@@ -15,8 +15,8 @@ import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, HttpRequest, OperationSpec, connect
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.expressions.expr import value_of
+from planc_runtime.plan.values.scope import Scope
 from support import loop_clock
 
 pytestmark = pytest.mark.realtime

@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.clients import http_parser
-from planc_runtime.clients.http_parser import HttpResponse, ResponseParser, parse_simple_head
+from planc_runtime.clients.http import parser as http_parser
+from planc_runtime.clients.http.parser import HttpResponse, ResponseParser, parse_simple_head
 
 OK = b"HTTP/1.1 200 OK\r\n"
 CHUNKED = OK + b"Transfer-Encoding: chunked\r\n\r\n"

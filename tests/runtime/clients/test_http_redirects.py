@@ -19,7 +19,7 @@ from planc_runtime.clients import (
     RedisCommand,
     connect,
 )
-from planc_runtime.clients.http_auth import Login, TokenAuthTransport
+from planc_runtime.clients.login.http_auth import Login, TokenAuthTransport
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 

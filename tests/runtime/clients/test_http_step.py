@@ -6,8 +6,8 @@ import asyncio
 
 import pytest
 
-from planc_runtime.clients.http_request import HttpRequest
-from planc_runtime.clients.http_step_client import send
+from planc_runtime.clients.http.request import HttpRequest
+from planc_runtime.clients.http.step_client import send
 from support import loop_clock
 
 

@@ -11,8 +11,8 @@ from planc_runtime.clients import ClientSpec
 from planc_runtime.clients.outcome import build_reply, outcome_of_status
 from planc_runtime.engine.clients import factory
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.entities import Operation
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Operation
+from planc_runtime.plan.values.scope import Scope
 
 OK, FAIL, UNKNOWN = Outcome.OK, Outcome.FAIL, Outcome.UNKNOWN
 OUTPUT = planc.var("output")

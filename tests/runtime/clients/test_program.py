@@ -18,7 +18,7 @@ import pytest
 from planc.cli.main import main
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec
 from planc_runtime.clients.connect import connect
-from planc_runtime.clients.program_transport import ProgramTransport
+from planc_runtime.clients.programs.program_transport import ProgramTransport
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome

@@ -20,14 +20,14 @@ from tests.support.stores import HOST, redis_servers
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, RedisCommand, connect
-from planc_runtime.clients.redis import RedisTransport
-from planc_runtime.clients.redis_slots import SLOTS, slot_of
+from planc_runtime.clients.redis.slots import SLOTS, slot_of
+from planc_runtime.clients.redis.transport import RedisTransport
 from planc_runtime.engine.clients import factory
 from planc_runtime.history.history import History
 from planc_runtime.interfaces.client import Connection
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.entities import Operation
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Operation
+from planc_runtime.plan.values.scope import Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
 from support import loop_clock
 

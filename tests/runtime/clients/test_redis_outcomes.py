@@ -15,9 +15,9 @@ import redis
 from tests.support.stores import HOST, redis_servers
 
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, RedisCommand, connect
-from planc_runtime.clients.redis import RedisTransport
-from planc_runtime.clients.redis_protocol import RedisReply, encode_command
-from planc_runtime.clients.redis_slots import key_of
+from planc_runtime.clients.redis.protocol import RedisReply, encode_command
+from planc_runtime.clients.redis.slots import key_of
+from planc_runtime.clients.redis.transport import RedisTransport
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 

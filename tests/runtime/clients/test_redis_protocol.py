@@ -19,11 +19,11 @@ from hypothesis import strategies as st
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, connect
-from planc_runtime.clients.redis_protocol import RedisReply, ReplyParser, encode_command
+from planc_runtime.clients.redis.protocol import RedisReply, ReplyParser, encode_command
 from planc_runtime.engine.clients import factory
 from planc_runtime.history.history import History
-from planc_runtime.plan.entities import Operation
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Operation
+from planc_runtime.plan.values.scope import Scope
 from planc_runtime.workloads import LoadSpec, OperationShape, drive
 
 REPLIES = [

@@ -13,19 +13,19 @@ import pytest
 import planc_runtime.api as planc
 from planc_runtime.checkers.realtime_order import was_refused
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec
-from planc_runtime.clients.flow_steps import flow_steps
-from planc_runtime.clients.http import HttpTransport
-from planc_runtime.clients.http_parser import HttpResponse
+from planc_runtime.clients.flows.flow_steps import flow_steps
+from planc_runtime.clients.grpc.transport import GrpcTransport
+from planc_runtime.clients.http.parser import HttpResponse
+from planc_runtime.clients.http.transport import HttpTransport
 from planc_runtime.clients.python import Conflict, PythonTransport, Refused
-from planc_runtime.clients.redis import RedisTransport
-from planc_runtime.clients.sql import SqlTransport, TransactionAborted
-from planc_runtime.clients.sql_driver import _to_sql_error
+from planc_runtime.clients.redis.transport import RedisTransport
+from planc_runtime.clients.sql.driver import _to_sql_error
+from planc_runtime.clients.sql.transport import SqlTransport, TransactionAborted
 from planc_runtime.history import Operation, Outcome
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.jsonl import decode, encode
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.reply_class import DECLARED_FAILURE, ReplyClass
-from planc_runtime.optional.grpc.transport import GrpcTransport
 from support.web import client_spec
 
 KEY = planc.var("k")

@@ -15,11 +15,11 @@ from starlette.responses import JSONResponse, RedirectResponse, Response
 from starlette.routing import Route
 
 import planc_runtime.api as planc
-from planc_runtime.clients.http_cookies import MAX_COOKIES, CookieJar
-from planc_runtime.clients.http_parser import join_headers
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.scope import Scope
+from planc_runtime.clients.http.cookies import MAX_COOKIES, CookieJar
+from planc_runtime.clients.http.parser import join_headers
+from planc_runtime.plan.expressions.expr import value_of
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.form_bodies import BOUNDARY, MEDIA_TYPES
 from support.web import client_spec, connected, served
 

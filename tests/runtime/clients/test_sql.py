@@ -17,11 +17,11 @@ import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, connect
 from planc_runtime.clients.errors import ReplyTooLarge
 from planc_runtime.clients.spec import Queries, Scope, Statement, TransactionSteps
-from planc_runtime.clients.sql_driver import bind_parameters
+from planc_runtime.clients.sql.driver import bind_parameters
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.compiled_expr import compile_expr
+from planc_runtime.plan.expressions.compiled_expr import compile_expr
 from planc_vocabulary.operation_semantics import parse_meaning
 
 
@@ -114,7 +114,7 @@ def test_a_constraint_violation_is_a_definite_failure(file: str) -> None:
 def test_rows_above_the_reply_limit_have_an_unknown_outcome(
     file: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("planc_runtime.clients.sql_driver.MAX_REPLY", 100)
+    monkeypatch.setattr("planc_runtime.clients.sql.driver.MAX_REPLY", 100)
     writes = [("append", ("large", "v" * 101)), ("append", ("small", "v" * 100))]
     *_, large, small = ask([*writes, ("read", ("large",)), ("read", ("small",))], database=file)
     assert (large.outcome, large.error) == (Outcome.UNKNOWN, ReplyTooLarge.word)

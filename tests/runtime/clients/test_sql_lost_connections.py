@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from planc_runtime.clients.sql_driver import Driver
+from planc_runtime.clients.sql.driver import Driver
 
 pytestmark = pytest.mark.unit
 

@@ -10,8 +10,8 @@ import pytest
 
 from planc_runtime.clients import ClientSpec, Endpoint
 from planc_runtime.clients.spec import Statement
-from planc_runtime.clients.sql import SqlTransport
-from planc_runtime.clients.sql_interleaving_executor import Sessions, SessionStep
+from planc_runtime.clients.sql.interleaving_executor import Sessions, SessionStep
+from planc_runtime.clients.sql.transport import SqlTransport
 
 
 @pytest.fixture

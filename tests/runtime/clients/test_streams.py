@@ -22,8 +22,8 @@ import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint
 from planc_runtime.clients.connect import transport_of
 from planc_runtime.clients.errors import Rejected, ReplyTooLarge
-from planc_runtime.clients.sse_parser import EventParser
-from planc_runtime.clients.subscriber import Subscriber
+from planc_runtime.clients.streaming.sse_parser import EventParser
+from planc_runtime.clients.streaming.subscriber import Subscriber
 from planc_runtime.interfaces.operation_outcome import Outcome
 from support.web import client_spec, connected, served
 
@@ -309,7 +309,7 @@ def test_requests_have_their_outcomes_and_are_sent_once() -> None:
 def test_a_message_above_the_reply_limit_has_an_unknown_outcome(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("planc_runtime.clients.websocket.MAX_REPLY", 100)
+    monkeypatch.setattr("planc_runtime.clients.streaming.websocket.MAX_REPLY", 100)
     say = planc.operation("say", ("word",), planc.http("SEND", "/", body=WORD), TEXT)
 
     async def double(socket: ServerConnection) -> None:

@@ -7,9 +7,9 @@ import tracemalloc
 
 import pytest
 
-from planc_runtime.clients.http_parser import ResponseParser
-from planc_runtime.clients.redis_protocol import ReplyParser
-from planc_runtime.clients.tcp_connection import Parser, TcpConnection
+from planc_runtime.clients.http.parser import ResponseParser
+from planc_runtime.clients.redis.protocol import ReplyParser
+from planc_runtime.clients.tcp.connection import Parser, TcpConnection
 
 SIZE = 1_000_000
 

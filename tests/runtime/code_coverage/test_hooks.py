@@ -13,8 +13,8 @@ from contextlib import contextmanager
 import pytest
 
 from planc_runtime.backend_support.launch.node_coverage import STARTUP
-from planc_runtime.optional.linux.coverage_snapshot.hooks import Hook
-from planc_runtime.optional.linux.coverage_snapshot.process_status import ProcessStatus
+from planc_runtime.linux.coverage_snapshot.hooks import Hook
+from planc_runtime.linux.coverage_snapshot.process_status import ProcessStatus
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
 

@@ -14,7 +14,7 @@ import pytest
 
 from planc_runtime.code_coverage import jacoco_installation
 from planc_runtime.code_coverage.node_folder import GO, SAVERS
-from planc_runtime.optional.linux.coverage_snapshot.snapshot import save_processes
+from planc_runtime.linux.coverage_snapshot.snapshot import save_processes
 from support.coverage_projects import (
     PATH,
     PLAN,

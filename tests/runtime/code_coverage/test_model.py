@@ -10,7 +10,7 @@ from lxml import etree
 from planc.config import ConfigError
 from planc.config.validation import read
 from planc.execution.gates.code_coverage_gate import code_coverage
-from planc.tools.diff.config_comparison import Settings, compare
+from planc.tools.diff.files.config_comparison import Settings, compare
 from planc_runtime.code_coverage.line_estimate import estimate_lines
 from planc_runtime.code_coverage.readers.go import parse_profile
 from planc_runtime.code_coverage.readers.llvm import parse_lcov

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 from planc_runtime.code_coverage.conversion import convert
 from planc_runtime.code_coverage.node_folder import Journal
 from planc_runtime.code_coverage.source_tree import SourceTree
-from planc_runtime.optional.linux.coverage_snapshot import go_counters
+from planc_runtime.linux.coverage_snapshot import go_counters
 
 
 def test_a_runner_leaves_the_data_of_node_js_to_the_host(tmp_path: Path) -> None:

@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 from tests.support.compose_oracle import write_files
 
-from planc.optional.lsp.diagnostics_process import ProjectChecker
-from planc.optional.lsp.navigation import definition
-from planc.optional.lsp.project_index import Project
-from planc.optional.lsp.rename_symbol import RenameError, prepare
+from planc.tools.lsp.diagnostics_process import ProjectChecker
+from planc.tools.lsp.navigation import definition
+from planc.tools.lsp.project_index import Project
+from planc.tools.lsp.rename_symbol import RenameError, prepare
 
 PLAN = 'plan "a"\nuse "stack.plan"\nextend my_db { mortal }\nscenario "s" { crash my_db }\n'
 FILES = {

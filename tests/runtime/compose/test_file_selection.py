@@ -10,8 +10,8 @@ from tests.runtime.compose.test_reader import found, read
 from tests.support.compose_oracle import write_files
 
 from planc.errors import UsageError
-from planc.optional.init.starting.compose_files import compose_files, use_statement
-from planc_formats.optional.compose.loader import load_stack
+from planc.init.starting.compose_files import compose_files, use_statement
+from planc_formats.compose.loader import load_stack
 from planc_runtime.errors import CannotRun
 
 A, B = "services:\n  a: {image: x}\n", "services:\n  b: {image: y}\n"

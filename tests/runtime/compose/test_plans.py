@@ -10,16 +10,16 @@ import pytest
 from tests.support.compose_oracle import write_files
 
 from planc import pipeline
-from planc_formats.optional.compose.loader import read_file
-from planc_formats.optional.compose.secret_values import secret_values
-from planc_runtime.engine.startup.private_env_files import private_values
-from planc_runtime.errors import CannotRun
-from planc_runtime.interfaces.container import Mount, Ulimit
-from planc_runtime.optional.compose.compose_stacks import (
+from planc_formats.compose.loader import read_file
+from planc_formats.compose.secret_values import secret_values
+from planc_runtime.engine.compose.compose_stacks import (
     lower_cluster,
     read_stacks,
 )
-from planc_runtime.plan.entities import Cluster
+from planc_runtime.engine.startup.private_env_files import private_values
+from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.container import Mount, Ulimit
+from planc_runtime.plan.declarations.entities import Cluster
 from planc_runtime.plan.scenario import DECLARATION
 
 COMPOSE = """

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 from tests.runtime.compose.test_reader import found, read
 
-from planc_formats.optional.compose.loader import Selection
-from planc_formats.optional.compose.stack import Route
+from planc_formats.compose.loader import Selection
+from planc_formats.compose.stack import Route
 
 STACK = """\
 services:

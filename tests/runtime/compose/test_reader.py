@@ -11,13 +11,13 @@ from tests.runtime.compose.generated_projects import VARIABLES, ProjectGenerator
 from tests.runtime.compose.test_against_compose import INVALID, service
 from tests.support.compose_oracle import write_files
 
-from planc_formats.optional.compose.loader import load_stack
-from planc_formats.optional.compose.ports import server_ports
-from planc_formats.optional.compose.service_links import service_links
-from planc_formats.optional.compose.stack import Stack
+from planc_formats.compose.loader import load_stack
+from planc_formats.compose.ports import server_ports
+from planc_formats.compose.service_links import service_links
+from planc_formats.compose.stack import Stack
+from planc_runtime.engine.compose.compose_lowering import dns_names, lower_service
 from planc_runtime.interfaces.container import Container
-from planc_runtime.optional.compose.compose_lowering import dns_names, lower_service
-from planc_runtime.plan.entities import Service
+from planc_runtime.plan.declarations.entities import Service
 
 
 def read(folder: Path, files: dict[str, str], **options: object) -> Stack:

@@ -13,8 +13,8 @@ from urllib.parse import quote, quote_plus
 import pytest
 from tests.support.compose_oracle import write_files
 
-from planc_formats.optional.compose.loader import load_stack, read_file
-from planc_formats.optional.compose.secret_values import secret_values
+from planc_formats.compose.loader import load_stack, read_file
+from planc_formats.compose.secret_values import secret_values
 from planc_runtime.results.masked_files import mask_folder
 from planc_runtime.results.redaction import Redactor
 

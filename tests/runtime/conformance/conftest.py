@@ -14,7 +14,7 @@ import pytest
 from planc_host.network_mode_variable import LOOPBACK
 from planc_runtime.engine.startup.backend_registry import BUILT_IN, find_backend
 from planc_runtime.interfaces.backend import Backend
-from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.linux.detection import network_mode
 from support.docker import require_engine
 
 

@@ -13,7 +13,7 @@ from planc.vocabulary.backends.capability_types import WITHOUT_PODS
 from planc_host.network_mode_variable import LOOPBACK
 from planc_runtime.engine.startup.backend_registry import BUILT_IN, find_backend
 from planc_runtime.interfaces.backend import ReportsMissing, Settings, World
-from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.linux.detection import network_mode
 from planc_runtime.testing import conformance
 from support.docker import require_engine
 

@@ -18,14 +18,14 @@ import pytest
 from planc.cli.engine_options import place_of
 from planc.cli.run_options import run_parser
 from planc.errors import UsageError
-from planc.optional.container_engine import choice
-from planc.optional.container_engine.choice import engine_for
+from planc.execution.remote.container_engine import choice
+from planc.execution.remote.container_engine.choice import engine_for
+from planc_runtime.backends.docker import engine_probe
+from planc_runtime.container_engine.address import Address, find_engine
+from planc_runtime.container_engine.connection import connect
+from planc_runtime.container_engine.description import describe
+from planc_runtime.container_engine.ssh_transport import ssh_command
 from planc_runtime.errors import CannotRun
-from planc_runtime.optional.backends.docker import engine_probe
-from planc_runtime.optional.container_engine.address import Address, find_engine
-from planc_runtime.optional.container_engine.connection import connect
-from planc_runtime.optional.container_engine.description import describe
-from planc_runtime.optional.container_engine.ssh_transport import ssh_command
 
 needs_docker = pytest.mark.skipif(not shutil.which("docker"), reason="needs the docker program")
 
@@ -99,7 +99,7 @@ def test_a_remote_engine_is_not_contacted_without_the_option(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setenv("DOCKER_HOST", "tcp://docker.invalid:2376")
-    monkeypatch.setattr("planc.optional.container_engine.choice.connect", pytest.fail)
+    monkeypatch.setattr("planc.execution.remote.container_engine.choice.connect", pytest.fail)
     with pytest.raises(UsageError, match="may be shared") as refusal:
         engine_for(["docker"], "--option", is_allowed=False)
     assert "--option" in refusal.value.help

@@ -12,20 +12,20 @@ from pathlib import Path, PureWindowsPath
 import pytest
 
 from planc.errors import UsageError
+from planc.execution.remote.container_engine import project_mirror
+from planc.execution.remote.container_engine.host_paths import in_runner
+from planc.execution.remote.container_engine.project_mirror import ProjectMirror
+from planc.execution.remote.container_engine.registry_logins import RegistryLogins
+from planc.execution.remote.container_engine.site import EngineSite
+from planc.execution.remote.runner_image.project_packages import named_modules, used_packages
 from planc.execution.runner import session_launchers
 from planc.execution.runner.request import RunRequest
-from planc.optional.container_engine import project_mirror
-from planc.optional.container_engine.host_paths import in_runner
-from planc.optional.container_engine.project_mirror import ProjectMirror
-from planc.optional.container_engine.registry_logins import RegistryLogins
-from planc.optional.container_engine.site import EngineSite
-from planc.optional.init.learning.stores.doubts import Doubt
-from planc.optional.init.recording.survey.entries import Entry
-from planc.optional.init.starting import survey_exchange
-from planc.optional.runner_image.project_packages import named_modules, used_packages
-from planc_runtime.optional.container_engine.connection import stream_error
-from planc_runtime.optional.container_engine.runner_context import OWNED_LABEL, RunnerContext
-from planc_runtime.optional.remote import protocol, received_files
+from planc.init.learning.stores.doubts import Doubt
+from planc.init.recording.survey.entries import SurveyedPort
+from planc.init.starting import survey_exchange
+from planc_runtime.container_engine.connection import stream_error
+from planc_runtime.container_engine.runner_context import OWNED_LABEL, RunnerContext
+from planc_runtime.remote import protocol, received_files
 from support.compose_oracle import write_files
 
 FILES = {
@@ -185,7 +185,9 @@ def test_the_engine_gets_its_own_paths(tmp_path: Path) -> None:
 
 def test_a_survey_in_a_runner_can_return_only_data() -> None:
     with session_launchers.registered("docker", pytest.fail):
-        assert survey_exchange.loads(pickle.dumps([Entry("web", 80)])) == [Entry("web", 80)]
+        assert survey_exchange.loads(pickle.dumps([SurveyedPort("web", 80)])) == [
+            SurveyedPort("web", 80)
+        ]
         assert survey_exchange.loads(survey_exchange.dumps([*Doubt])) == [*Doubt]
         with pytest.raises(pickle.UnpicklingError, match="is not data"):
             survey_exchange.loads(pickle.dumps(os.getcwd))

@@ -3,8 +3,8 @@
 from contextlib import nullcontext
 from unittest.mock import Mock
 
-from planc_runtime.optional.databases.database import Database
-from planc_runtime.optional.databases.tables import RowPool, Table, unpacked
+from planc_runtime.databases.database import Database
+from planc_runtime.databases.tables import RowPool, Table, unpacked
 
 TABLE = Table("", "jars", (), ())
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.engine.attempts import Attempt, Outcome
+from planc_runtime.engine.attempts import Attempt, ScenarioOutcome
 from planc_runtime.engine.attempts.decision import decide
 from planc_runtime.engine.attempts.further_seeds import SEEDS
 from planc_runtime.engine.options import Options
@@ -16,7 +16,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import RunFolders
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.strategy import OnlyRun, Strategy
-from planc_runtime.plan.entities import Plan
+from planc_runtime.plan.declarations.entities import Plan
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.scenario_facts import Facts, Feature
@@ -31,7 +31,7 @@ MEASURED = Facts(
 
 def play(
     script: Sequence[tuple[ScenarioVerdict, RunNotes]], facts: Facts, **options: object
-) -> tuple[list[ScenarioConfig], Outcome]:
+) -> tuple[list[ScenarioConfig], ScenarioOutcome]:
     """Answer each run of a decision with the next row of a script, which it must use up."""
     declaration = ScenarioDeclaration(Plan("p", "p.plan"), "s", print, stated_facts=facts)
     config = ScenarioConfig(declaration, Options(seed=5, **options), 5, Path(), output=Path())

@@ -18,12 +18,12 @@ import pytest
 
 from planc_host.private_folders import private_paths
 from planc_runtime.backends.sim.cluster_environment import SimWorld
-from planc_runtime.backends.sim.fault_handles import SimFaultHandle
+from planc_runtime.backends.sim.faults.fault_handles import SimFaultHandle
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.errors import CannotRun
 from planc_runtime.history import History
 from planc_runtime.interfaces.fault_evidence import Evidence
-from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.linux.detection import network_mode
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from support.running_scenarios import running_files
 

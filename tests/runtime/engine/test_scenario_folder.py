@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.scenario_folder import remove_data, scenario_folder
 from planc_runtime.engine.work_folder import work_folder
 from planc_runtime.interfaces.backend import Settings
-from planc_runtime.optional.backends.local.backend import LocalBackend
 
 
 @pytest.mark.process

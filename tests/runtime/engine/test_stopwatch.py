@@ -4,7 +4,7 @@ import asyncio
 from unittest.mock import Mock
 
 from planc_runtime.engine.stopwatch import Stopwatch, announce, following_phases, spending, spends
-from planc_runtime.optional.overlaps.progress import Progress
+from planc_runtime.races.progress import Progress
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.time_use import TimeUse
 

@@ -8,10 +8,10 @@ from pathlib import Path
 from planc_runtime import engine
 from planc_runtime.engine.saved_findings import with_tags
 from planc_runtime.engine.strategy import Extension, Strategy
-from planc_runtime.optional.points.trial_strategy import trial_strategy
-from planc_runtime.plan.entities import Plan
+from planc_runtime.hunt.trial_strategy import trial_strategy
+from planc_runtime.plan.declarations.entities import Plan
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.session_request import ANY_CHECK, SessionRequest
+from planc_runtime.session.request import ANY_CHECK, SessionRequest
 
 
 def tagged(strategy: Strategy, *tags: str, xfail: str = "") -> Strategy:

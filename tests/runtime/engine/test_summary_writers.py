@@ -12,6 +12,8 @@ from planc_runtime.engine.state.run_notes import Description
 from planc_runtime.results.summary import ScenarioSummary
 
 ROOT = Path(planc_runtime.__file__).parent
+AFTER_THE_RUN = ("pytest_plugin", "report", "results")
+"""These get a summary when the engine has written it."""
 CHANGES = {"append", "extend", "insert", "remove", "clear", "update", "add_context", "add_excuse"}
 OF_SINGLE_RUN = {"summary.wall", "summary.time_use", "summary.run"}
 """The function that starts a run names it, and times it together with its backend."""
@@ -46,8 +48,8 @@ def test_a_write_is_recognized(line):
 def test_no_component_writes_to_the_summary():
     found = {
         (path.name, target)
-        for folder in ("engine", "faults", "optional")
-        for path in (ROOT / folder).rglob("*.py")
+        for path in ROOT.rglob("*.py")
+        if path.relative_to(ROOT).parts[0] not in AFTER_THE_RUN
         if path.parent != ROOT / "engine" / "summary"
         if "summary" in (source := path.read_text("utf-8"))
         for target in writes(source)

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.backends.sim.fault_injection import FaultMixin
+from planc_runtime.backends.sim.faults.fault_injection import FaultMixin
 from planc_runtime.interfaces.fault_evidence import Evidence, installed
 
 pytestmark = pytest.mark.process

@@ -12,9 +12,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from planc_runtime.backend_support.fault_handles import CallbackHandle
-from planc_runtime.backends.sim.fault_handles import impair_links
-from planc_runtime.backends.sim.network import Network
-from planc_runtime.backends.sim.network_link import RTO_MAX, next_attempt
+from planc_runtime.backends.sim.faults.fault_handles import impair_links
+from planc_runtime.backends.sim.networking.network import Network
+from planc_runtime.backends.sim.networking.network_link import RTO_MAX, next_attempt
 from planc_runtime.faults.link_faults import both_ways, one_way
 from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, installed

@@ -8,8 +8,8 @@ import pytest
 
 from planc import pipeline
 from planc.cli.main import main
-from planc_runtime.backends.sim import fault_injection
 from planc_runtime.backends.sim.cluster_environment import SimWorld
+from planc_runtime.backends.sim.faults import fault_injection
 from support.running import ran
 
 PLAN = """plan "x"

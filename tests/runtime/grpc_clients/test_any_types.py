@@ -15,8 +15,8 @@ from grpclib.const import Cardinality, Handler
 from grpclib.reflection.service import ServerReflection
 from grpclib.server import Server
 
-from planc.optional.grpc import loader
-from planc.optional.grpc.embedding import embed
+from planc.analysis.protobuf import loader
+from planc.analysis.protobuf.embedding import embed
 from planc_runtime.clients import ClientSpec
 from planc_runtime.clients.spec import OperationSpec, ProtocolRequest
 from planc_runtime.errors import CannotRun

@@ -11,7 +11,7 @@ from grpclib.health.service import Health
 from grpclib.server import Server
 
 import planc_runtime.api as planc
-from planc.optional.grpc.embedding import embed, health_protocol
+from planc.analysis.protobuf.embedding import embed, health_protocol
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.grpc_statuses import HEALTH_CHECK
 from support.web import client_spec, connected

@@ -19,17 +19,17 @@ from h2.errors import ErrorCodes
 from h2.events import RequestReceived, SettingsAcknowledged, StreamEnded
 from h2.settings import SettingCodes
 
-from planc.optional.grpc.embedding import embed
-from planc_formats.optional.grpc import messages
-from planc_formats.optional.grpc.schema import find_method
+from planc.analysis.protobuf.embedding import embed
+from planc_formats.grpc import messages
+from planc_formats.grpc.schema import find_method
 from planc_runtime.clients import ClientSpec, Endpoint, connect
+from planc_runtime.clients.grpc import call as calls
+from planc_runtime.clients.grpc.fast_path import FastPath
 from planc_runtime.clients.spec import OperationSpec, ProtocolRequest
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.optional.grpc import call as calls
-from planc_runtime.optional.grpc.fast_path import FastPath
 from planc_vocabulary.grpc_statuses import STATUSES
 from support.grpc_servers import CODES, core_server, go_server, probe_proto
 

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.recheck import main
+from planc_runtime.recheck.command import main
 
 PUBLIC = Path(__file__).parents[4] / "shared" / "cases"
 Event = tuple[int, str, str, Any]

@@ -8,11 +8,11 @@ from pathlib import Path
 import pytest
 
 from planc.vocabulary import BACKENDS
+from planc_runtime.backends.kubernetes.backend import KubernetesBackend
+from planc_runtime.backends.kubernetes.image_nodes.holder import Resolver
 from planc_runtime.interfaces.backend import Backend, Settings, World
-from planc_runtime.optional.backends.kubernetes.backend import KubernetesBackend
-from planc_runtime.optional.backends.kubernetes.image_nodes.holder import Resolver
-from planc_runtime.optional.kubernetes.client import Client
-from planc_runtime.optional.kubernetes.settings import RunSettings
+from planc_runtime.kubernetes_api.client import Client
+from planc_runtime.kubernetes_api.settings import RunSettings
 from planc_runtime.testing.conformance import *  # noqa: F403 the classes are the tests
 from support.kubernetes import CONTEXT, KubernetesCluster
 

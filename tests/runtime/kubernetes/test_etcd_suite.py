@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.optional.kubernetes.settings import OPT_IN_LABEL
+from planc_runtime.kubernetes_api.settings import OPT_IN_LABEL
 from support.kubernetes import NODES, KubernetesCluster
 from support.kubernetes_runs import ROOT, run_planc
 

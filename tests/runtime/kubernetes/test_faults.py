@@ -15,7 +15,7 @@ from planc_runtime.faults.link_faults import both_ways
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.interfaces.node import StopPolicy
-from planc_runtime.optional.kubernetes.resources import PODS
+from planc_runtime.kubernetes_api.resources import PODS
 from support.kubernetes import KubernetesCluster
 from support.kubernetes_fault_check import Pod, find_faults
 from support.kubernetes_probes import (

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.history.history import History
-from planc_runtime.optional.kubernetes.settings import OPT_IN_LABEL
+from planc_runtime.kubernetes_api.settings import OPT_IN_LABEL
 from support.kubernetes import KubernetesCluster
 from support.kubernetes_runs import ROOT, run_planc
 

@@ -12,13 +12,13 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.optional.kubernetes.settings import OPT_IN_LABEL
+from planc_runtime.kubernetes_api.settings import OPT_IN_LABEL
 from support.kubernetes import KubernetesCluster
-from support.kubernetes_runs import Outcome, run_planc
+from support.kubernetes_runs import CommandOutcome, run_planc
 
 pytestmark = [pytest.mark.system, pytest.mark.nightly]
 
-Planc = Callable[..., Outcome]
+Planc = Callable[..., CommandOutcome]
 
 
 @pytest.fixture

@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 from aiohttp import web
 
-from planc_runtime.optional.kubernetes import client as client_module
-from planc_runtime.optional.kubernetes import errors
-from planc_runtime.optional.kubernetes.resources import CONFIG_MAPS, PODS
+from planc_runtime.kubernetes_api import client as client_module
+from planc_runtime.kubernetes_api import errors
+from planc_runtime.kubernetes_api.resources import CONFIG_MAPS, PODS
 from support.fake_kubernetes import Handler, as_usual, refusal, status, with_server
 
 

@@ -11,16 +11,16 @@ import yaml
 from planc.cli.kubernetes_options import read_target
 from planc.cli.main import main
 from planc.cli.run_options import run_parser
+from planc.execution.remote.kubernetes.plan_usage import PlanUsage
+from planc.execution.remote.kubernetes.provisioning import Provisioner
+from planc.execution.remote.remote_session import RemoteSession
 from planc.execution.runner.request import RunRequest
-from planc.optional.kubernetes.plan_usage import PlanUsage
-from planc.optional.kubernetes.provisioning import Provisioner
-from planc.optional.remote.remote_session import RemoteSession
 from planc_runtime.errors import CannotRun
-from planc_runtime.optional.kubernetes import resources as r
-from planc_runtime.optional.kubernetes.client import Client
-from planc_runtime.optional.kubernetes.credentials import Credentials, context_credentials
-from planc_runtime.optional.kubernetes.permissions import PERMISSIONS
-from planc_runtime.optional.kubernetes.settings import OPT_IN_LABEL, SETTINGS_VARIABLE, RunSettings
+from planc_runtime.kubernetes_api import resources as r
+from planc_runtime.kubernetes_api.client import Client
+from planc_runtime.kubernetes_api.credentials import Credentials, context_credentials
+from planc_runtime.kubernetes_api.permissions import PERMISSIONS
+from planc_runtime.kubernetes_api.settings import OPT_IN_LABEL, SETTINGS_VARIABLE, RunSettings
 from support.fake_kubernetes import NAMESPACE, with_server
 
 TARGET = ["--context", "test", "--namespace", NAMESPACE, "--image", "i:1"]

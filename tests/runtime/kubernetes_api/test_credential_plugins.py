@@ -22,8 +22,8 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.optional.kubernetes.client import Client
-from planc_runtime.optional.kubernetes.resources import PODS
+from planc_runtime.kubernetes_api.client import Client
+from planc_runtime.kubernetes_api.resources import PODS
 
 pytestmark = pytest.mark.process
 

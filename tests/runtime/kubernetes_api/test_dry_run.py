@@ -10,11 +10,11 @@ from pathlib import Path
 import pytest
 
 from planc.cli.main import main
-from planc.optional.remote import launcher
-from planc_runtime.optional.kubernetes import resources as r
-from planc_runtime.optional.kubernetes.client import Client, ExecResult
-from planc_runtime.optional.kubernetes.credentials import Credentials
-from planc_runtime.optional.kubernetes.settings import OPT_IN_LABEL
+from planc.execution.remote import launcher
+from planc_runtime.kubernetes_api import resources as r
+from planc_runtime.kubernetes_api.client import Client, ExecResult
+from planc_runtime.kubernetes_api.credentials import Credentials
+from planc_runtime.kubernetes_api.settings import OPT_IN_LABEL
 from support.fake_kubernetes import NAMESPACE, FakeKubernetes, with_server
 
 RUN = ["run", "--on=kubernetes", "--context=test", f"--namespace={NAMESPACE}", "--image=i:1"]

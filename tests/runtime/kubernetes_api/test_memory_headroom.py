@@ -8,9 +8,9 @@ from unittest.mock import AsyncMock
 import pytest
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.optional.kubernetes.client import ExecResult
-from planc_runtime.optional.kubernetes.errors import ApiError, NotFound
-from planc_runtime.optional.kubernetes.memory_headroom import (
+from planc_runtime.kubernetes_api.client import ExecResult
+from planc_runtime.kubernetes_api.errors import ApiError, NotFound
+from planc_runtime.kubernetes_api.memory_headroom import (
     MIB,
     bytes_of,
     memory_limit,

@@ -9,14 +9,14 @@ import os
 
 import pytest
 
+from planc.execution.remote.kubernetes.project_upload import ProjectUpload
+from planc.execution.remote.kubernetes.target import Target
+from planc.execution.remote.remote_session import RemoteSession
+from planc.execution.remote.runner_image.builder import _write as _write_image
 from planc.execution.runner.request import RunRequest
-from planc.optional.kubernetes.project_upload import ProjectUpload
-from planc.optional.kubernetes.target import Target
-from planc.optional.remote.remote_session import RemoteSession
-from planc.optional.runner_image.builder import _write as _write_image
 from planc.project.project import Project
-from planc_runtime.optional.kubernetes.runner.secret_filter import SecretFilter
-from planc_runtime.optional.remote.protocol import Message
+from planc_runtime.kubernetes_api.runner.secret_filter import SecretFilter
+from planc_runtime.remote.protocol import Message
 
 PASSWORD = 's3cr"et/pa55'
 KEY = "-----BEGIN KEY-----\nMIIEvQIBADANBgkqhkiG9w0B\nAQEFAASCBKcwggSjAgEAAoIB\n"

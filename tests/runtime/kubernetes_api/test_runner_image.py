@@ -9,8 +9,8 @@ import tarfile
 import pytest
 
 from planc.errors import UsageError
-from planc.optional.runner_image import packages
-from planc.optional.runner_image.layer import Layer
+from planc.execution.remote.runner_image import packages
+from planc.execution.remote.runner_image.layer import Layer
 
 
 def test_a_package_brings_its_dependencies_and_the_requested_extras():

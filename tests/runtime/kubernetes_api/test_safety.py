@@ -8,17 +8,17 @@ from dataclasses import asdict, replace
 
 import pytest
 
-from planc.optional.kubernetes import manifests
-from planc.optional.kubernetes.plan_usage import PlanUsage
-from planc.optional.kubernetes.provisioning import Provisioner
-from planc.optional.kubernetes.target import Target
+from planc.execution.remote.kubernetes import manifests
+from planc.execution.remote.kubernetes.plan_usage import PlanUsage
+from planc.execution.remote.kubernetes.provisioning import Provisioner
+from planc.execution.remote.kubernetes.target import Target
 from planc_runtime.errors import CannotRun
-from planc_runtime.optional.kubernetes import lease
-from planc_runtime.optional.kubernetes import resources as r
-from planc_runtime.optional.kubernetes.cleanup import end_run, undo_journal
-from planc_runtime.optional.kubernetes.host_access import check_deployable
-from planc_runtime.optional.kubernetes.journal import JOURNAL_NAME, Journal, Undo
-from planc_runtime.optional.kubernetes.settings import (
+from planc_runtime.kubernetes_api import lease
+from planc_runtime.kubernetes_api import resources as r
+from planc_runtime.kubernetes_api.cleanup import end_run, undo_journal
+from planc_runtime.kubernetes_api.host_access import check_deployable
+from planc_runtime.kubernetes_api.journal import JOURNAL_NAME, Journal, Undo
+from planc_runtime.kubernetes_api.settings import (
     COMPONENT_LABEL,
     LEASE_NAME,
     OPT_IN_LABEL,

@@ -11,11 +11,11 @@ import threading
 from pathlib import Path
 
 from planc_host.system_calls import namespaces
+from planc_runtime.backend_support.sandbox_request import LAUNCHER, SandboxRequest
 from planc_runtime.interfaces.name_table import NameTable
-from planc_runtime.optional.linux.netns import dns_server
-from planc_runtime.optional.linux.netns.bridge import wait_until_up
-from planc_runtime.optional.linux.netns.rtnetlink import LOOPBACK, Interfaces
-from planc_runtime.sandbox_request import LAUNCHER, SandboxRequest
+from planc_runtime.linux.netns import dns_server
+from planc_runtime.linux.netns.bridge import wait_until_up
+from planc_runtime.linux.netns.rtnetlink import LOOPBACK, Interfaces
 
 PORTS = (443, 5432, 3141)
 HOSTS = ("127.0.0.1", "10.77.1.1", "10.77.2.1", "10.77.2.2", "registry.test")

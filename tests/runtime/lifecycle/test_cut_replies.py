@@ -7,14 +7,14 @@ import sys
 
 import pytest
 
-from planc_runtime.clients.command_transport import CommandTransport
-from planc_runtime.clients.http_body import fields_of
-from planc_runtime.clients.http_parser import CutResponse
+from planc_runtime.clients.http.body import fields_of
+from planc_runtime.clients.http.parser import CutResponse
+from planc_runtime.clients.programs.command_transport import CommandTransport
 from planc_runtime.clients.spec import ClientSpec, Command, Endpoint, OperationSpec
 from planc_runtime.faults.reply_cuts import ReplyCuts
 from planc_runtime.interfaces.node_commands import MAX_OUTPUT
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.undecodable_body import CUT_BY_FAULT, Undecodable
+from planc_runtime.plan.expressions.undecodable_body import CUT_BY_FAULT, Undecodable
+from planc_runtime.plan.values.scope import Scope
 from planc_runtime.report.plain_text import describe
 
 from .conftest import Project

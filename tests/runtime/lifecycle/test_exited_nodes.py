@@ -6,7 +6,7 @@ import pytest
 
 from planc_runtime.engine.evidence import final_reads
 from planc_runtime.engine.startup import start_waiter
-from planc_runtime.optional.suites import recovery as commands
+from planc_runtime.suites import recovery as commands
 from support.running import ran
 
 pytestmark = [pytest.mark.system, pytest.mark.realtime, pytest.mark.only_on("Linux")]

@@ -15,7 +15,7 @@ import pytest
 from planc.cli.main import main
 from planc.execution.impact.edit_tracker import EditTracker
 from planc.execution.runner.result import RunProgress, RunResult
-from planc.optional.mutate.source.mutant_result import classify_run
+from planc.mutate.source.mutant_result import classify_run
 from planc.project.project import Project as PlanProject
 from planc_runtime.code_coverage.source_tree import SourceTree
 from planc_runtime.engine.startup.stale_programs import newer_source

@@ -13,9 +13,9 @@ from pathlib import Path
 import pytest
 
 from planc.cli.main import main
-from planc_runtime.optional.backends.local.setups import judgement, packed_tree, store
-from planc_runtime.optional.backends.local.setups.store import Record, Store
-from planc_runtime.optional.backends.local.setups.write_back import write_back
+from planc_runtime.backends.local.setups import judgement, packed_tree, store
+from planc_runtime.backends.local.setups.store import Record, Store
+from planc_runtime.backends.local.setups.write_back import write_back
 
 from .conftest import Project
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from planc.cli.main import main
-from planc.optional.init.recording.recorded_command import RecordedCommand
+from planc.init.recording.recorded_command import RecordedCommand
 from support.running import ran
 from support.virtual_environments import MODULE, create, program
 

@@ -39,7 +39,7 @@ OPERATIONS = {
 @pytest.fixture(autouse=True)
 def endless(project: Project, monkeypatch: pytest.MonkeyPatch) -> None:
     (project.root / "plans" / "endless.py").write_text(PROGRAM)
-    for module in ("tcp_connection", "tcp_lines", "sse"):
+    for module in ("tcp.connection", "tcp.lines", "streaming.sse"):
         monkeypatch.setattr(f"planc_runtime.clients.{module}.MAX_REPLY", 100_000)
 
 

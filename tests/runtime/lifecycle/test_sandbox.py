@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 from tests.support import sandboxes
 
-from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.linux.detection import network_mode
 from support import launch
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]

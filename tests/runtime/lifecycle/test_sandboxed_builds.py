@@ -13,7 +13,7 @@ from tests.support import sandboxes
 from tests.support.sandboxes import as_user
 
 from planc_host.system_calls import landlock
-from planc_runtime.sandbox_request import LAUNCHER, SandboxRequest, find_gaps
+from planc_runtime.backend_support.sandbox_request import LAUNCHER, SandboxRequest, find_gaps
 from support import launch
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from tests.support import sandboxes
 
-from planc_runtime.optional.backends.local.setups import view_changes
+from planc_runtime.backends.local.setups import view_changes
 from support import launch, stores
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]

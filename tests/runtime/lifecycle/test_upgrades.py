@@ -6,11 +6,11 @@ from random import Random
 
 import pytest
 
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.schedules.trial_generator import TrialGenerator
-from planc.optional.hunt.trials.trial import PlanFile
-from planc.optional.hunt.trials.trial_executor import compile_plan
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.schedules.trial_generator import TrialGenerator
+from planc.hunt.trials.trial import PlanFile
+from planc.hunt.trials.trial_executor import compile_plan
 from planc.project.project import Project as PlancProject
 from planc_runtime.report.node_role_timeline import read_events
 from support.base_image import import_image

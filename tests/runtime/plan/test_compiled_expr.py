@@ -10,11 +10,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 import planc_runtime.api as planc
-from planc_runtime.plan.compiled_expr import ExprCompiler, NotCompilable, compile_expr
-from planc_runtime.plan.compound_expr import deep_value
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.expressions.compiled_expr import ExprCompiler, NotCompilable, compile_expr
+from planc_runtime.plan.expressions.compound_expr import deep_value
+from planc_runtime.plan.expressions.expr import value_of
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.scope import Scope
 
 PLAIN = st.none() | st.booleans() | st.integers(-3, 3) | st.floats(-2, 2) | st.text(max_size=3)
 DATA = st.recursive(

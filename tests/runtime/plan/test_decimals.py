@@ -17,9 +17,9 @@ from planc_formats.case_files.csv_records import csv_records
 from planc_formats.case_files.records import BadCaseFile, Reading, Written
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.linearizable.container_models import number
-from planc_runtime.clients.sql_driver import Dialect, to_parameter, to_plan_value
+from planc_runtime.clients.sql.driver import Dialect, to_parameter, to_plan_value
 from planc_runtime.interfaces.exact_json import json_text, parse_json
-from planc_runtime.plan.value_formatting import as_text, show
+from planc_runtime.plan.values.value_formatting import as_text, show
 from planc_vocabulary import decimals
 from planc_vocabulary.decimals import fraction_of, parse_decimal
 

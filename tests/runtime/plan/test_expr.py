@@ -13,10 +13,10 @@ from hypothesis import strategies as st
 
 import planc_runtime.api as planc
 from planc_runtime.interfaces.node import Placement
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import evaluate
-from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.expressions.expr import evaluate
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.nodeset import NodeSet
+from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.port_selection import url_scheme
 
 

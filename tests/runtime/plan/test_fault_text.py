@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from planc_runtime import api as planc
-from planc_runtime.plan.actions import Action
+from planc_runtime.plan.statements.actions import Action
 
 store = planc.cluster("store", planc.nodes(3, planc.service("s", folder=".", command="x")))
 n1, n2 = planc.node(store, "n1"), planc.node(store, "n2")

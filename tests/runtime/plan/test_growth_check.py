@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.value_range_checks import GrowthCheck
+from planc_runtime.plan.values.value_range_checks import GrowthCheck
 from planc_vocabulary.limits import CONSTANT_SIZE
 
 QUARTER = "x" * 2**22

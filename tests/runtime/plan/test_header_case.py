@@ -3,7 +3,7 @@
 import pytest
 
 from planc_runtime.interfaces.http_headers import Headers
-from planc_runtime.plan.comparisons import LENIENT, STRICT
+from planc_runtime.plan.values.comparisons import LENIENT, STRICT
 
 SENT = Headers({"x-api-key": "alice"})
 

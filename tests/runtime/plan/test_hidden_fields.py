@@ -5,8 +5,8 @@ import shutil
 
 import pytest
 
-from planc_runtime.plan.html_elements import Document
-from planc_runtime.plan.html_selectors import hidden_fields_at
+from planc_runtime.plan.html.elements import Document
+from planc_runtime.plan.html.selectors import hidden_fields_at
 from support.documents.pictures import BROWSERS
 
 A, B = "<input type=hidden name=a value=1>", "<input type=hidden name=b value=2>"

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.interfaces.text_conversion import file_text
-from planc_runtime.plan.log_text import LogText
+from planc_runtime.plan.values.log_text import LogText
 
 PATTERNS = (
     *("ab", r"a\b", r"\Bb", "a$", "^a", "(?m)^b$", "(?m)^$", r"a\s+b", r"a\s+a\s+b", r"a\n\nb"),

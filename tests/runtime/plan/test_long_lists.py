@@ -12,14 +12,15 @@ import pytest
 
 from planc_runtime import api as planc
 from planc_runtime.interfaces.http_headers import Headers
-from planc_runtime.plan import comparisons, comprehensions
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import Expr, let
-from planc_runtime.plan.nodeset import Requests
-from planc_runtime.plan.ranges import Range
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.value_formatting import as_text, show
-from planc_runtime.plan.variables import variable
+from planc_runtime.plan.expressions import comprehensions
+from planc_runtime.plan.expressions.expr import Expr, let
+from planc_runtime.plan.statements.variables import variable
+from planc_runtime.plan.values import comparisons
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.nodeset import Requests
+from planc_runtime.plan.values.ranges import Range
+from planc_runtime.plan.values.scope import Scope
+from planc_runtime.plan.values.value_formatting import as_text, show
 from planc_vocabulary.decimals import divide, parse_decimal
 from support.call_counts import growth_of_calls
 
@@ -191,6 +192,8 @@ def test_a_long_value_is_shown_from_its_start_alone() -> None:
         return [{"id": parse_decimal(f"{i}.10000000000000000001"), "of": [i]} for i in range(size)]
 
     assert show(rows(500)) == f"{as_text(rows(500))[:199]}…"
-    with mock.patch("planc_runtime.plan.value_formatting.json_text", return_value="") as written:
+    with mock.patch(
+        "planc_runtime.plan.values.value_formatting.json_text", return_value=""
+    ) as written:
         show({"rows": rows(500)})
     assert len(written.call_args.args[0]["rows"]) < 100

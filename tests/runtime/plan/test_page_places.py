@@ -3,8 +3,8 @@
 import pytest
 
 from planc_runtime import api as planc
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.scope import Scope
 
 PAGE = """<!doctype html><title>Shop</title>
 <ul class="notes wide"><li>Buy <b>milk</b> <a href="/notes/7/edit">edit</a>

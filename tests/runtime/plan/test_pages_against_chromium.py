@@ -7,14 +7,14 @@ from itertools import product
 import pytest
 
 import planc_runtime.api as planc
-from planc_runtime.clients.http_body import fields_of
-from planc_runtime.clients.http_parser import HttpResponse
-from planc_runtime.plan.form_encoding import multipart, urlencoded
-from planc_runtime.plan.html_controls import STATES
-from planc_runtime.plan.html_elements import Document
-from planc_runtime.plan.html_forms import field_value
-from planc_runtime.plan.html_selectors import values_at
-from planc_runtime.plan.scope import Scope
+from planc_runtime.clients.http.body import fields_of
+from planc_runtime.clients.http.parser import HttpResponse
+from planc_runtime.plan.expressions.form_encoding import multipart, urlencoded
+from planc_runtime.plan.html.controls import STATES
+from planc_runtime.plan.html.elements import Document
+from planc_runtime.plan.html.forms import field_value
+from planc_runtime.plan.html.selectors import values_at
+from planc_runtime.plan.values.scope import Scope
 from support.documents.pictures import BROWSERS
 
 TYPES = """text TEXT odd hidden search tel password url email number range checkbox radio file

@@ -3,10 +3,10 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.plan.ambiguous_names import stable_text
-from planc_runtime.plan.compound_expr import Both, Either, Negate
-from planc_runtime.plan.expr import Binary, describe, value_of
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.expressions.compound_expr import Both, Either, Negate
+from planc_runtime.plan.expressions.expr import Binary, describe, value_of
+from planc_runtime.plan.values.ambiguous_names import stable_text
+from planc_runtime.plan.values.scope import Scope
 
 NUMBERS = st.recursive(
     st.integers(0, 9),

@@ -10,9 +10,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 from regress import Regex, RegressError
 
-from planc_runtime.plan import patterns
-from planc_runtime.plan.patterns import PatternStopped, python_pattern, schema_pattern
-from planc_runtime.plan.schema_validator import Validator
+from planc_runtime.plan.schemas.schema_validator import Validator
+from planc_runtime.plan.values import patterns
+from planc_runtime.plan.values.patterns import PatternStopped, python_pattern, schema_pattern
 
 BACKTRACKS, SENTENCE = "^(a|a?a|aa)+$", "a" * 80 + "!"
 SEARCHES: dict[str, Callable[[], object]] = {

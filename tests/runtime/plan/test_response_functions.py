@@ -3,8 +3,8 @@
 import pytest
 
 import planc_runtime.api as planc
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.scope import Scope
 
 FIELDS = {
     '<INPUT value="a&amp;b&#x3d;" NAME=t>': "a&b=",

@@ -14,7 +14,7 @@ from planc_formats.json_schema.normal_form import DRAFT
 from planc_formats.json_schema.normalizer import part_of
 from planc_formats.json_schema.openapi_directions import for_direction
 from planc_runtime.engine.inputs.schema_strategies import like, unlike
-from planc_runtime.plan.schema import mismatches
+from planc_runtime.plan.schemas.schema import mismatches
 
 PUBLIC = Path(__file__).parents[4] / "shared/cases/specs/public"
 DRAFTS = {

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from planc_runtime.plan import builtin_functions, scope
-from planc_runtime.plan.expr import value_of, var
+from planc_runtime.plan.expressions.expr import value_of, var
+from planc_runtime.plan.functions import builtin_functions
+from planc_runtime.plan.values import scope
 
 
 @pytest.mark.parametrize(

@@ -13,16 +13,23 @@ from typing import Any
 import pytest
 
 from planc_runtime.interfaces.http_headers import Headers
-from planc_runtime.plan import builtin_functions as functions
-from planc_runtime.plan.comparisons import STRICT, NodeTexts
-from planc_runtime.plan.compound_expr import between, both, if_else, is_in, negate, or_none
-from planc_runtime.plan.evaluation_errors import Incomparable, Missing
-from planc_runtime.plan.expr import Binary, let, var
-from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.plan.ranges import Range
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.status_code_extraction import awaited_statuses
-from planc_runtime.plan.truth import is_true
+from planc_runtime.plan.expressions.compound_expr import (
+    between,
+    both,
+    if_else,
+    is_in,
+    negate,
+    or_none,
+)
+from planc_runtime.plan.expressions.expr import Binary, let, var
+from planc_runtime.plan.expressions.status_code_extraction import awaited_statuses
+from planc_runtime.plan.expressions.truth import is_true
+from planc_runtime.plan.functions import builtin_functions as functions
+from planc_runtime.plan.values.comparisons import STRICT, NodeTexts
+from planc_runtime.plan.values.evaluation_errors import Incomparable, Missing
+from planc_runtime.plan.values.nodeset import Each, NodeSet
+from planc_runtime.plan.values.ranges import Range
+from planc_runtime.plan.values.scope import Scope
 from support.running import ran
 
 

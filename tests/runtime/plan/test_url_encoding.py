@@ -8,10 +8,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.plan.compound_expr import Text
-from planc_runtime.plan.expr import Expr, value_of
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.url_encoding import as_url_template
+from planc_runtime.plan.expressions.compound_expr import Text
+from planc_runtime.plan.expressions.expr import Expr, value_of
+from planc_runtime.plan.expressions.url_encoding import as_url_template
+from planc_runtime.plan.values.scope import Scope
 
 
 class Value(Expr):

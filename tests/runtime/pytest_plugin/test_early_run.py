@@ -18,13 +18,13 @@ from planc_runtime.results.summary import ScenarioSummary
 
 pytestmark = [pytest.mark.process, pytest.mark.cold, pytest.mark.only_on("Linux")]
 
-STARTER = Path(__file__).parents[3] / "compiler/planc/optional/cli/starter/plans/systems"
+STARTER = Path(__file__).parents[3] / "compiler/planc/init/demo/plans/systems"
 CONFTEST = """
 import json, os, time
 from dataclasses import replace
 from pathlib import Path
 from planc_host import held_stops, host_admission, host_load
-from planc_runtime.backend_support.seat import Seat
+from planc_runtime.backend_support.tenancy import Tenancy
 from planc_runtime.engine import run
 from planc_runtime.pytest_plugin.load_demand import LoadDemand
 
@@ -124,7 +124,7 @@ def test_a_full_host_leaves_the_declared_run_for_later(project, planc):
 
 def test_an_eviction_of_the_declared_run_is_one_of_the_scenario(project, planc):
     script = """if name in ("ahead", "stress-alone"):
-        Seat.current.ask_for_host("it writes db") or await_mark("never")"""
+        Tenancy.current.ask_for_host("it writes db") or await_mark("never")"""
     write(project, script)
     done = planc("run", "--on", "local")
     assert (done.status, "because it writes db" in done.out + done.err) == (0, True), done.out

@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from planc_runtime.backend_support.seat import Cause, Seat
+from planc_runtime.backend_support.tenancy import Cause, Tenancy
 from planc_runtime.engine.options import Options
-from planc_runtime.pytest_plugin.neighbours import Departure, Neighbours
+from planc_runtime.pytest_plugin.neighbours import GuardReport, Neighbours
 
 LOCAL = Options(backend="local")
 HEAD = """plan "Neighbours"
@@ -82,31 +82,31 @@ def test_what_a_declaration_tells(declared, neighbours):
 
 
 def test_a_build_waits_for_scenarios_that_do_not_have_it(declared, neighbours):
-    seat = neighbours.admit(declared["recovery"])
+    tenancy = neighbours.admit(declared["recovery"])
     assert neighbours.admit(declared["build"]) is None
-    assert neighbours.leave(seat) == Departure()
+    assert neighbours.leave(tenancy) == GuardReport()
     assert all(neighbours.admit(declared["build"]) for _ in range(2))
 
 
 def test_no_run_overtakes_an_evicted_one_and_an_innocent_one_stands(declared, neighbours):
     plain = declared["recovery"]
     first, second, third = (neighbours.admit(plain) for _ in range(3))
-    assert not Seat(first).ask_for_host("a file")
+    assert not Tenancy(first).ask_for_host("a file")
     assert neighbours.admit(plain) is None
-    assert neighbours.leave(first) == Departure("a file", Cause.NEEDS_HOST)
-    assert neighbours.leave(second) == Departure()
-    assert not Seat(third).ask_for_host("the same file")
+    assert neighbours.leave(first) == GuardReport("a file", Cause.NEEDS_HOST)
+    assert neighbours.leave(second) == GuardReport()
+    assert not Tenancy(third).ask_for_host("the same file")
     assert neighbours.leave(third).cause
     assert neighbours.reason_to_run_alone(plain, LOCAL, ()) == "a file"
-    assert Seat(neighbours.admit(plain)).ask_for_host("a file")
+    assert Tenancy(neighbours.admit(plain)).ask_for_host("a file")
 
 
 def test_a_claim_ends_with_its_run(declared, neighbours):
     first, second, third = (neighbours.admit(declared["recovery"]) for _ in range(3))
-    assert all(Seat(first).claim("key", "") for _ in range(2))
-    assert not Seat(second).claim("key", "a key")
+    assert all(Tenancy(first).claim("key", "") for _ in range(2))
+    assert not Tenancy(second).claim("key", "a key")
     neighbours.leave(first)
-    assert Seat(third).claim("key", "")
+    assert Tenancy(third).claim("key", "")
 
 
 def test_a_log_that_is_read_voids_the_runs_of_its_plan(declared, neighbours, project):
@@ -114,7 +114,7 @@ def test_a_log_that_is_read_voids_the_runs_of_its_plan(declared, neighbours, pro
     first, second, third = (neighbours.admit(plain) for _ in range(3))
     foreign = neighbours.admit(replace(plain, plan=replace(plain.plan, source="other.plan")))
     (log := project / "wal.log").touch()
-    Seat(first).note_log(str(log))
+    Tenancy(first).note_log(str(log))
     assert not neighbours.leave(first).cause
     os.utime(log, (log.stat().st_atime + 1,) * 2)
     assert neighbours.leave(second).cause is Cause.CONFLICT
@@ -126,4 +126,4 @@ def test_a_log_that_is_read_voids_the_runs_of_its_plan(declared, neighbours, pro
 def test_a_run_that_had_a_neighbour_never_gets_the_host(declared, neighbours):
     first, second = (neighbours.admit(declared["recovery"]) for _ in range(2))
     neighbours.leave(second)
-    assert not Seat(first).ask_for_host("a file")
+    assert not Tenancy(first).ask_for_host("a file")

@@ -1,4 +1,4 @@
-"""Tests of the scheduler's rules, with real seats and folders, and with scripted runs.
+"""Tests of the scheduler's rules, with real tenancies and folders, and with scripted runs.
 
 A script has one act for each run of its scenario. An act is a list of steps, one for each poll.
 """
@@ -11,7 +11,7 @@ import pytest
 
 pytest.importorskip("fcntl")
 
-from planc_runtime.backend_support.seat import Seat
+from planc_runtime.backend_support.tenancy import Tenancy
 from planc_runtime.engine.options import Options
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.pytest_plugin import neighbours, scheduler
@@ -29,7 +29,7 @@ class Stage:
     def __init__(self, folder):
         self.folder, self.scripts = folder, {}
         self.history = []
-        """The start of each run, with "+" if it has a seat, and each write."""
+        """The start of each run, with "+" if it has a tenancy, and each write."""
 
     def play(self, tags=None, **scripts):
         self.scripts = {name: iter(acts) for name, acts in scripts.items()}
@@ -59,12 +59,12 @@ class Stage:
 class ScriptedRun:
     result = None
 
-    def __init__(self, stage, item, seat):
-        self.stage, self.name, self.seat = stage, item.nodeid, seat and Seat(seat)
+    def __init__(self, stage, item, tenancy):
+        self.stage, self.name, self.tenancy = stage, item.nodeid, tenancy and Tenancy(tenancy)
         self.steps, self.ending, self.cpu_wait = list(next(stage.scripts[self.name], [])), None, 0
         self.summary = ScenarioSummary(plan="", source="", title="", test="", verdict="passed")
         self.summary.wall = 10
-        stage.history.append(self.name + "+" * bool(seat))
+        stage.history.append(self.name + "+" * bool(tenancy))
 
     def fileno(self):
         return 0
@@ -74,12 +74,12 @@ class ScriptedRun:
 
     def progress(self):
         match step := self.steps.pop(0) if self.steps else "end":
-            case "write" if self.seat is None or self.seat.ask_for_host("it writes db"):
+            case "write" if self.tenancy is None or self.tenancy.ask_for_host("it writes db"):
                 self.stage.history.append(f"{self.name}:write")
-            case "timer" if self.seat:
-                self.seat.refuse_guard("it has a timer")
+            case "timer" if self.tenancy:
+                self.tenancy.refuse_guard("it has a timer")
             case "handler":
-                self.seat.note_interruptible("n1 handles SIGCHLD")
+                self.tenancy.note_interruptible("n1 handles SIGCHLD")
             case "busy":
                 self.cpu_wait = 0.9
             case "violate" | "stall":
@@ -88,8 +88,8 @@ class ScriptedRun:
                     line="", text="", result=Result.FAILED, concern=concern
                 )
                 self.summary.verdict, self.summary.expectations = ScenarioVerdict.FAILED, [failure]
-                if self.seat and step == "violate":
-                    self.seat.note_violation()
+                if self.tenancy and step == "violate":
+                    self.tenancy.note_violation()
             case "end":
                 (self.stage.folder / self.name).mkdir()
                 self.summary.write(self.stage.folder / self.name)
@@ -102,7 +102,7 @@ def stage(tmp_path, monkeypatch):
     stage = Stage(tmp_path)
     declaration = Mock(only_on=(), skip_on=(), xfail="", clusters=(), builds=(), facts=Facts())
     fakes = {
-        "ForkedRun": lambda item, options, *_: ScriptedRun(stage, item, options.seat),
+        "ForkedRun": lambda item, options, *_: ScriptedRun(stage, item, options.tenancy),
         "HostAdmission": Mock(return_value=Mock(had_idle_time=lambda _: False)),
         "LoadDemand": Mock(return_value=Mock(is_exceeded=False)),
         "PERIOD": 0,

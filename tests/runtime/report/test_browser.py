@@ -35,7 +35,7 @@ MANY = 100_000
 SCREEN = {"width": 1280, "height": 720}
 OURS = ("COVERAGE_", "COV_", "PYTEST_CURRENT_", "PYTEST_XDIST_", "PLANC_")
 """The variables that the test suite sets for its own subprocesses must not reach this run."""
-STARTER = ROOT / "compiler/planc/optional/cli/starter"
+STARTER = ROOT / "compiler/planc/init/demo"
 TIMED = """
 plan "The register is fast"
 use "systems/register.plan"

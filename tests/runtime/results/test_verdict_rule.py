@@ -59,8 +59,9 @@ def test_a_tolerated_kind_excuses_only_its_own_reasons(
 
 def test_only_the_rule_assigns_a_verdict() -> None:
     root = Path(planc_runtime.__file__).parent
-    packages = ("engine", "optional", "pytest_plugin", "results")
-    sources = {e: e.read_text("utf-8") for name in packages for e in (root / name).rglob("*.py")}
+    # A report sets the verdicts of the gates.
+    paths = [e for e in root.rglob("*.py") if not e.is_relative_to(root / "report")]
+    sources = {path: path.read_text("utf-8") for path in paths}
     assigning = [
         path.name
         for path, source in sources.items()

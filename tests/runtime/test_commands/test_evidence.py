@@ -12,9 +12,9 @@ from tests.support.docker import python_image, require_engine
 from tests.support.running import ran
 
 from planc.cli.main import main
-from planc_runtime.optional.linux.detection import network_mode
-from planc_runtime.optional.suites import blind_passes
-from planc_runtime.optional.suites import recovery as commands
+from planc_runtime.linux.detection import network_mode
+from planc_runtime.suites import blind_passes
+from planc_runtime.suites import recovery as commands
 from support import launch
 
 pytestmark = pytest.mark.system

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.optional.suites.junit import tally
-from planc_runtime.optional.suites.junit_cases import InvalidReport, parse_cases
+from planc_runtime.suites.junit import tally
+from planc_runtime.suites.junit_cases import InvalidReport, parse_cases
 
 pytestmark = pytest.mark.unit
 FAILS, SKIPS = '<failure message="no"/>', "<skipped/>"

@@ -9,9 +9,9 @@ from tests.commands.hunt.test_opening import hunt, place
 from tests.commands.hunt.test_outcomes import PASSED
 
 from planc.cli.main import main
-from planc.optional.hunt.exit_rule import exit_status
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.trials.trial_result import TrialResult, TrialViolation
+from planc.hunt.exit_rule import exit_status
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.trials.trial_result import TrialResult, TrialViolation
 from planc_vocabulary.result_kinds import ResultKind
 
 pytestmark = pytest.mark.usefixtures("project")

@@ -12,8 +12,8 @@ from tempfile import mkdtemp
 
 import pytest
 
-from planc_runtime.optional.suites import launcher, turns
-from planc_runtime.optional.suites.reports import Reports
+from planc_runtime.suites import launcher, turns
+from planc_runtime.suites.reports import Reports
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
 SH = shutil.which("sh")

@@ -7,9 +7,9 @@ import sys
 import pytest
 from tests.support.running import ran
 
-from planc_runtime.optional.linux.detection import network_mode
-from planc_runtime.optional.suites import recovery as commands
-from planc_runtime.optional.suites import runner
+from planc_runtime.linux.detection import network_mode
+from planc_runtime.suites import recovery as commands
+from planc_runtime.suites import runner
 
 pytestmark = pytest.mark.system
 LOAD = "run tests for 400ms { crash db1 }\n"

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import textwrap
 
-from planc_grammar.reference import Entry, read_pages
+from planc_grammar.reference import ReferenceEntry, read_pages
 from support.example_plans import plan_of_entry
 
 WORLD = """
@@ -93,7 +93,7 @@ def reference_plan() -> str:
     return "\n".join([plan_of_entry(header), WORLD, *scenarios().values()])
 
 
-def _scenario(page: str, entry: Entry) -> str:
+def _scenario(page: str, entry: ReferenceEntry) -> str:
     lines = [line for line in entry.example if line not in LEFT_OUT]
     before = LED + (LOADED if page == "expectations" or entry.title == "xfail" else "")
     body = textwrap.indent(before + "\n".join(lines), "  ")

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from planc.execution.runner.forkserver_client import ForkedProcess
 from planc_host.system_calls.messages import send_with_descriptors
-from planc_runtime.session_request import ForkRequest
+from planc_runtime.session.request import ForkRequest
 
 _READ_AT_START = ("PYTHON", "LD_", "LANG", "LC_", "TZ", "COVERAGE_")
 """The beginnings of the variables that take effect only when an interpreter starts."""

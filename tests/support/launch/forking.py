@@ -19,10 +19,10 @@ from support.launch.client import Connection, Program, startup_state
 STARTED_BY_PLANC = frozenset(
     {
         "planc.execution.runner.pytest_main",
-        "planc_runtime.optional.doctor",
+        "planc_runtime.doctor.linux_report",
         "planc_runtime.engine.inputs.generator_process",
-        "planc_runtime.forkserver",
-        "planc_runtime.recheck",
+        "planc_runtime.forkserver.server",
+        "planc_runtime.recheck.command",
     }
 )
 _NEED_A_NEW_PROCESS = ("executable", "preexec_fn", "uid", "gid", "gids")

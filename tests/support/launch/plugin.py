@@ -18,7 +18,7 @@ from planc_host.startup_tuning import session_variables
 from support.launch import forking
 from support.launch.client import Connection, startup_state
 
-_IN_SESSIONS = ("planc_runtime.optional.backends.local.backend",)
+_IN_SESSIONS = ("planc_runtime.backends.local.backend",)
 _IN_COMMANDS = (*_IN_SESSIONS, "planc.cli.verbs.run", "planc.cli.verbs.compile")
 _SERVERS = ((session_variables(), _IN_SESSIONS), ({}, _IN_COMMANDS))
 """The variables and the modules of each server. Only planc's sessions have a fixed hash seed."""

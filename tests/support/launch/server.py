@@ -21,7 +21,7 @@ import socket
 import sys
 import tempfile
 
-from planc_runtime import forkserver
+from planc_runtime.forkserver import server as forkserver
 from support.launch import forking
 from support.launch.client import Connection, Program
 

@@ -14,13 +14,12 @@ from pathlib import Path, PurePosixPath
 
 import pytest
 
-_COMMANDS_AND_TOOLS = (
-    *("compiler/planc/tools", "compiler/planc/cli"),
-    *(f"compiler/planc/optional/{each}" for each in ("cli", "hunt", "init", "lsp", "mutate")),
-)
-_VERBS = [PurePosixPath(f"compiler/planc/{each}/verbs") for each in ("cli", "optional/cli")]
+_COMMANDS_AND_TOOLS = [
+    f"compiler/planc/{each}" for each in ("cli", "hunt", "init", "mutate", "tools")
+]
+_VERBS = PurePosixPath("compiler/planc/cli/verbs")
 _REGISTRY = PurePosixPath("runtime/planc_host/optional_parts.py")
-"""It names the optional modules that the core calls, so any test can depend on those."""
+"""It names the modules that are loaded on first use, so any test can depend on those."""
 _MAIN = PurePosixPath("compiler/planc/cli/main.py")
 _SUPPORT = PurePosixPath("tests/support")
 _EVERYTHING = PurePosixPath("tests")
@@ -45,7 +44,7 @@ def affected_groups(
         is_test = path.is_relative_to(_EVERYTHING)
         groups.add(PurePosixPath(*path.parent.parts[:3]) if is_test else _MANUAL)
         # planc's own messages also name pages and verbs.
-        is_imported = path.is_relative_to("compiler") and path.parent not in _VERBS
+        is_imported = path.is_relative_to("compiler") and path.parent != _VERBS
         for user, text in sources.items():
             may_use = is_imported or user.is_relative_to(_EVERYTHING)
             if may_use and user not in reached and re.search(mention, text):
@@ -59,7 +58,7 @@ def _mention_of(path: PurePosixPath) -> str | None:
     module = path.parent if path.name == "__init__.py" else path.with_suffix("")
     package, name = re.escape(module.parent.name), re.escape(module.name)
     imported = rf"{package}(?:[./]| import (?:\([^)]*|.*)\b){name}\b"
-    if path.parent in _VERBS:
+    if path.parent == _VERBS:
         return rf'{imported}|"{name}[" ]|planc {name}\b'
     if path.is_relative_to("docs") or (path.suffix == ".md" and len(path.parts) == 1):
         return rf"[\"']{re.escape(path.parts[0])}[\"'/]"

@@ -9,7 +9,7 @@ from pathlib import Path
 from statistics import fmean
 from typing import NamedTuple
 
-from support.selection.journal import Entry, read_journal
+from support.selection.journal import JournalEntry, read_journal
 from support.selection.phases import Phase
 from support.selection.sampling import file_of, function_of
 
@@ -30,7 +30,9 @@ class Durations(NamedTuple):
         return cls(**json.loads((root / RECORD).read_text("utf-8")))
 
 
-def measured(journals: Mapping[Phase, Iterable[Entry]], budget: float = FAST_SECONDS) -> Durations:
+def measured(
+    journals: Mapping[Phase, Iterable[JournalEntry]], budget: float = FAST_SECONDS
+) -> Durations:
     files: dict[str, dict[str, int]] = {}
     units: dict[str, list[float]] = defaultdict(list)
     for phase, entries in journals.items():

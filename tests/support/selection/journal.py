@@ -22,7 +22,7 @@ _CPU_AT_START = pytest.StashKey[float]()
 _PASSED = pytest.StashKey[list[str]]()
 
 
-class Entry(NamedTuple):
+class JournalEntry(NamedTuple):
     test: str
     has_passed: bool
     seconds: float
@@ -31,12 +31,12 @@ class Entry(NamedTuple):
     is_nightly: bool
 
 
-def read_journal(path: Path) -> list[Entry]:
+def read_journal(path: Path) -> list[JournalEntry]:
     """Return the last entry of each test."""
     entries = {}
     for line in path.read_text("utf-8").splitlines() if path.exists() else ():
         with suppress(ValueError):  # A killed run can leave half a line.
-            entry = Entry(**json.loads(line))
+            entry = JournalEntry(**json.loads(line))
             entries[entry.test] = entry
     return list(entries.values())
 
@@ -60,7 +60,7 @@ class _Writer:
         if report.when != "teardown":
             return
         steps = self._reports.pop(report.nodeid)
-        entry = Entry(
+        entry = JournalEntry(
             test=report.nodeid,
             has_passed="call" in steps and all(each.passed for each in steps.values()),
             seconds=round(sum(each.duration for each in steps.values()), 3),

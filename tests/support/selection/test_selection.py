@@ -6,7 +6,7 @@ from collections import Counter
 import pytest
 
 from support.selection.durations import measured
-from support.selection.journal import Entry
+from support.selection.journal import JournalEntry
 from support.selection.phases import Phase
 from support.selection.rotation import LONG_PERIOD
 
@@ -84,7 +84,9 @@ def test_a_resumed_run_leaves_out_only_what_has_passed(session, selected, tmp_pa
 
 def test_the_record_keeps_the_fast_tests_within_their_budget():
     costs = {"cheap": 0.5, "costly": 9, **{f"grid[{n}]": 1 for n in range(8)}}
-    entries = [Entry(f"a.py::{name}", True, 60, cpu, True, False) for name, cpu in costs.items()]
+    entries = [
+        JournalEntry(f"a.py::{name}", True, 60, cpu, True, False) for name, cpu in costs.items()
+    ]
 
     record = measured({Phase.DETERMINISTIC: entries}, budget=4)
 

@@ -15,3 +15,10 @@ def test_a_term_is_found(text):
 @pytest.mark.parametrize("text", ["troubleshooting", "a finding", 'event["trouble"]', "capability"])
 def test_standard_terms_and_stored_keys_are_allowed(text):
     assert list(findings(text)) == []
+
+
+def test_a_local_term_is_allowed_in_examples():
+    assert [*findings("own_seat", "runtime/planc_runtime/engine/run.py")] == [
+        (1, "seat", "tenancy")
+    ]
+    assert [*findings("own_seat", "plans/theatre.plan")] == []

@@ -1,6 +1,6 @@
 """A command may name its script by an absolute path."""
 
-from planc.tools.diff.referenced_code_discovery import imports_as_written
+from planc.tools.diff.files.referenced_code_discovery import imports_as_written
 
 
 def test_the_search_for_imports_ends_at_the_root():

@@ -12,10 +12,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 from lsprotocol import types as lsp
 
-from planc.optional.lsp.buffers import Buffer
-from planc.optional.lsp.positions import Encoding, PositionMap
-from planc.optional.lsp.project_index import Project
 from planc.source.load import from_text
+from planc.tools.lsp.buffers import Buffer
+from planc.tools.lsp.positions import Encoding, PositionMap
+from planc.tools.lsp.project_index import Project
 
 SIGNS = ["a", " ", "é", "🦊", "\n", "\r\n", "\r", "\u2028"]
 TEXTS = st.lists(st.sampled_from(SIGNS), max_size=30).map("".join)

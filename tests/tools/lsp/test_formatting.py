@@ -11,10 +11,10 @@ from tests.support.plans import plan_texts
 
 pytest.importorskip("pygls", reason="pip install -e '.[lsp]'")
 
-from planc.optional.lsp.formatting import changes
-from planc.optional.lsp.project_index import Project
 from planc.source.load import from_text
 from planc.tools.format import NotFormatted, format_source
+from planc.tools.lsp.formatting import changes
+from planc.tools.lsp.project_index import Project
 
 ROOT = Path(__file__).parents[3]
 PLANS = sorted((ROOT / "plans").rglob("*.plan"))

@@ -8,8 +8,8 @@ import pytest
 
 pytest.importorskip("pygls", reason="pip install -e '.[lsp]'")
 
-from planc.optional.lsp.hover import hover
-from planc.optional.lsp.project_index import Project
+from planc.tools.lsp.hover import hover
+from planc.tools.lsp.project_index import Project
 
 PLAN = """plan "x"
 scenario "a" {

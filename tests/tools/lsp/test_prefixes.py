@@ -9,12 +9,12 @@ import pytest
 
 pytest.importorskip("pygls", reason="pip install -e '.[lsp]'")
 
-from planc.optional.lsp.completion import complete
-from planc.optional.lsp.hover import hover
-from planc.optional.lsp.inlay_hints import hints
-from planc.optional.lsp.positions import Encoding, PositionMap
-from planc.optional.lsp.project_index import Project
-from planc.optional.lsp.signature_help import signature
+from planc.tools.lsp.completion import complete
+from planc.tools.lsp.hover import hover
+from planc.tools.lsp.inlay_hints import hints
+from planc.tools.lsp.positions import Encoding, PositionMap
+from planc.tools.lsp.project_index import Project
+from planc.tools.lsp.signature_help import signature
 
 ROOT = Path(__file__).parents[3]
 PLANS = sorted((ROOT / "plans").rglob("*.plan"))

@@ -11,13 +11,13 @@ import pytest
 pytest.importorskip("pygls", reason="pip install -e '.[lsp]'")
 
 from planc.diagnostics import Diagnostic
-from planc.optional.lsp.diagnostics_process import ProjectChecker
-from planc.optional.lsp.document import Document
-from planc.optional.lsp.hover import hover
-from planc.optional.lsp.outline import Outline
-from planc.optional.lsp.positions import Encoding, PositionMap
-from planc.optional.lsp.project_index import Project
 from planc.source.load import from_text
+from planc.tools.lsp.diagnostics_process import ProjectChecker
+from planc.tools.lsp.document import Document
+from planc.tools.lsp.hover import hover
+from planc.tools.lsp.outline import Outline
+from planc.tools.lsp.positions import Encoding, PositionMap
+from planc.tools.lsp.project_index import Project
 
 ROOT = Path(__file__).parents[3]
 PLANS = sorted((ROOT / "plans").rglob("*.plan"))

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 from lsprotocol import types as lsp
 
-from planc.optional.lsp.semantic_tokens import TYPES
 from planc.tools.format import format_source
+from planc.tools.lsp.semantic_tokens import TYPES
 from tools.lsp.conftest import PLAN, Editor, File
 
 pytestmark = [pytest.mark.process, pytest.mark.asyncio]

@@ -16,7 +16,7 @@ from support.pidfd import pidfd_open
 
 pytest.importorskip("pygls", reason="pip install -e '.[lsp]'")
 
-from planc.optional.lsp.diagnostics_process import Request
+from planc.tools.lsp.diagnostics_process import CheckRequest
 from tools.lsp.conftest import LIBRARY, PLAN
 from tools.lsp.rpc_client import Gone, Wire, place, session
 
@@ -227,7 +227,7 @@ def test_a_worker_that_dies_is_replaced(tmp_path: Path) -> None:
 
 STUCK = """
 import sys, time
-from planc.optional.lsp import diagnostics_process
+from planc.tools.lsp import diagnostics_process
 
 def check(self, texts, paths):
     print("begun", flush=True, file=sys.stderr)
@@ -244,7 +244,7 @@ def test_a_stuck_worker_exits_with_its_server() -> None:
     )
     assert checker.stdin is not None
     assert checker.stderr is not None
-    pickle.dump(Request("/", {}, ()), checker.stdin)
+    pickle.dump(CheckRequest("/", {}, ()), checker.stdin)
     checker.stdin.flush()
     assert checker.stderr.readline() == b"begun\n"
     checker.stdin.close()

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Sequence
 
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
-from planc.analysis.operation_meaning import meaning_of
+from planc.analysis.names.operation_meaning import meaning_of
 from planc.diagnostics import Severity
 from planc_vocabulary.operation_verbs import PERSISTENT_VERBS, VERBS
 from planc_vocabulary.parameter_roles import CERTAIN_KEYS

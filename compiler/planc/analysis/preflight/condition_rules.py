@@ -10,11 +10,11 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from planc import model as m
-from planc.analysis import constant_folding
-from planc.analysis.node_types import PER_NODE_HELP
-from planc.analysis.operator_type_rules import COMPARISONS
+from planc.analysis.expressions import constant_folding
+from planc.analysis.expressions.node_types import PER_NODE_HELP
+from planc.analysis.expressions.operator_type_rules import COMPARISONS
+from planc.analysis.expressions.type_compatibility import QUANTITIES
 from planc.analysis.preflight.value_kinds import NODE_SETS, REPORTED, Kind
-from planc.analysis.type_compatibility import QUANTITIES
 from planc.diagnostics import Severity
 from planc.source.span import Span
 from planc.vocabulary import FUNCTIONS

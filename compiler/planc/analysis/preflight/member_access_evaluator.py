@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from planc.analysis.member_access_resolver import FETCHED_FIELDS, NODE_FIELDS
+from planc.analysis.expressions.member_access_resolver import FETCHED_FIELDS, NODE_FIELDS
 from planc.analysis.preflight.finding_collector import Findings
 from planc.analysis.preflight.node_selector_evaluator import require_nodes, require_status
 from planc.analysis.preflight.node_sets import Nodes, one, require_only_port

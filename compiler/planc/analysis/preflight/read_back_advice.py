@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from planc import model as m
-from planc.analysis.operation_meaning import meaning_of
+from planc.analysis.names.operation_meaning import meaning_of
 from planc_vocabulary.operation_semantics import UNIQUE_ROLES
 from planc_vocabulary.operation_verbs import READING_VERBS
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, MutableMapping
 from dataclasses import dataclass
 from typing import Any
 
-from planc.analysis import constant_folding
+from planc.analysis.expressions import constant_folding
 from planc.analysis.preflight.node_sets import Nodes
 
 Value = Any

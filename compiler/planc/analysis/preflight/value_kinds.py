@@ -10,9 +10,9 @@ from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 
 from planc import model as m
-from planc.analysis.member_access_resolver import NODE_FIELDS
-from planc.analysis.node_types import is_per_node
-from planc.analysis.type_compatibility import QUANTITIES
+from planc.analysis.expressions.member_access_resolver import NODE_FIELDS
+from planc.analysis.expressions.node_types import is_per_node
+from planc.analysis.expressions.type_compatibility import QUANTITIES
 from planc.vocabulary import FUNCTIONS
 from planc_vocabulary.protocols import PROTOCOLS
 

@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple, Protocol
 
 from planc import model as m
-from planc.analysis.expression_resolver import ExpressionResolver
-from planc.analysis.scope import Scope
+from planc.analysis.expressions.expression_resolver import ExpressionResolver
+from planc.analysis.names.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
 

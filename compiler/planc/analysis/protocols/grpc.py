@@ -11,12 +11,12 @@ import re
 from collections.abc import Iterator
 
 from planc import model as m
-from planc.analysis.call_resolver import CallResolver, with_words
-from planc.analysis.expression_resolver import ExpressionResolver
-from planc.analysis.hidden_field_checks import FieldScope
-from planc.analysis.operator_type_rules import condition
+from planc.analysis.calls.call_resolver import CallResolver, with_words
+from planc.analysis.expressions.expression_resolver import ExpressionResolver
+from planc.analysis.expressions.operator_type_rules import condition
+from planc.analysis.names.hidden_field_checks import FieldScope
+from planc.analysis.names.scope import Scope
 from planc.analysis.protocols.base import ParameterPositions, RequestContext, parameters_in
-from planc.analysis.scope import Scope
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk

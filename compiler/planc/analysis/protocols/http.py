@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.analysis.call_resolver import CallResolver
+from planc.analysis.calls.call_resolver import CallResolver
 from planc.analysis.protocols.base import ParameterPositions, RequestContext, parameters_in
 from planc.syntax import nodes as n
 

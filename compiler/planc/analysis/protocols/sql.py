@@ -6,17 +6,17 @@ import re
 from collections.abc import Sequence
 
 from planc import model as m
-from planc.analysis.call_resolver import with_words
-from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.calls.call_resolver import with_words
+from planc.analysis.clients.sql_client_resolver import text_of
+from planc.analysis.expressions.expression_resolver import ExpressionResolver
+from planc.analysis.names.scope import Scope
 from planc.analysis.protocols.base import (
     ParameterPositions,
     RequestContext,
     items_of,
     parameters_in,
 )
-from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
-from planc.analysis.sql_client_resolver import text_of
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 from planc_vocabulary.operation_verbs import STEPS, canonical_verb

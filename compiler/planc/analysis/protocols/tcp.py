@@ -5,8 +5,8 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.analysis.call_resolver import with_words
-from planc.analysis.operator_type_rules import condition
+from planc.analysis.calls.call_resolver import with_words
+from planc.analysis.expressions.operator_type_rules import condition
 from planc.analysis.protocols.base import ParameterPositions, RequestContext
 from planc.syntax import nodes as n
 from planc_vocabulary.protocols import PROTOCOLS

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.analysis.call_resolver import CallResolver
+from planc.analysis.calls.call_resolver import CallResolver
 from planc.analysis.protocols.base import RequestContext
 from planc.analysis.protocols.http import parameter_positions as parameter_positions
 from planc.syntax import nodes as n

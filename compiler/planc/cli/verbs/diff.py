@@ -25,7 +25,7 @@ from planc.tools.diff.render import FORMATS, RenderContext, render
 
 if TYPE_CHECKING:
     from planc.tools.diff import Comparison, Snapshot
-    from planc.tools.diff.file_trees import Tree
+    from planc.tools.diff.files.file_trees import Tree
 
 _MIN_PLANS_FOR_PROGRESS = 40
 """The number of plans from which progress is shown on a terminal."""
@@ -107,7 +107,7 @@ def _current_root(options: argparse.Namespace) -> Path:
 
 def _is_commit(name: str) -> bool:
     """Return whether git knows this name as a commit, which takes precedence over a folder."""
-    from planc.tools.diff.git_repository import GitError, Repository
+    from planc.tools.diff.revisions.git_repository import GitError, Repository
 
     try:
         Repository(Project.find().root).version(name)
@@ -123,7 +123,7 @@ def _compare_with_commit(
     against: str, paths: Sequence[str], options: argparse.Namespace
 ) -> tuple[Comparison, RenderContext]:
     from planc.tools.diff import compare
-    from planc.tools.diff.git_repository import GitError, Repository
+    from planc.tools.diff.revisions.git_repository import GitError, Repository
 
     project = Project.of(paths)
     with tempfile.TemporaryDirectory(prefix="planc-diff-") as folder:

@@ -16,7 +16,7 @@ from planc.errors import UsageError
 from planc.exit_status import CLEAN, FINDINGS
 from planc_vocabulary import limits
 
-MODULE = "planc_runtime.recheck"
+MODULE = "planc_runtime.recheck.command"
 
 
 def main(arguments: Sequence[str]) -> int:

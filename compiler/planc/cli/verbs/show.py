@@ -11,7 +11,7 @@ from planc.cli.output.diagnostics import resolve_plans
 from planc.errors import UsageError, suggestion
 from planc.exit_status import CLEAN, FINDINGS
 from planc.project.project import Project
-from planc.tools.diff.revision_snapshot import Revision
+from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc.tools.show import Diagrams, SourceText, build_diagrams
 from planc.tools.show.checklist import with_checklists
 

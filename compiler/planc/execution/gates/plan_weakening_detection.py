@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from planc.tools.diff.git_repository import BaseCommit
+    from planc.tools.diff.revisions.git_repository import BaseCommit
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,7 +32,7 @@ def weakened(root: Path, ref: str) -> Weakening:
     """Compare the work tree with its merge base with a git ref."""
     from planc.pipeline.diff_snapshots import snapshots
     from planc.tools.diff import Verdict, compare
-    from planc.tools.diff.git_repository import GitError, Repository
+    from planc.tools.diff.revisions.git_repository import GitError, Repository
 
     try:
         with _base_revision(root, ref) as (folder, version):
@@ -66,7 +66,7 @@ def gone_rows(root: Path, ref: str | None) -> Mapping[str, str]:
     from planc.config import ConfigError
     from planc.pipeline.diff_snapshots import settings_of
     from planc.tools.diff import Snapshot, compare
-    from planc.tools.diff.git_repository import GitError
+    from planc.tools.diff.revisions.git_repository import GitError
 
     try:
         with _base_revision(root, ref) as (folder, version):
@@ -81,7 +81,7 @@ def gone_rows(root: Path, ref: str | None) -> Mapping[str, str]:
 @contextmanager
 def _base_revision(root: Path, ref: str | None) -> Iterator[tuple[str, BaseCommit]]:
     """Extract an earlier revision into a temporary folder. Raise GitError if that fails."""
-    from planc.tools.diff.git_repository import Repository
+    from planc.tools.diff.revisions.git_repository import Repository
 
     repository = Repository(root)
     with tempfile.TemporaryDirectory(prefix="planc-gate-") as folder:

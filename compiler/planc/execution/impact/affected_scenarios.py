@@ -24,7 +24,7 @@ from planc.execution.impact.work_tree import WorkTree
 from planc.pipeline.diff_snapshots import snapshots
 from planc.project.project import CompiledPlan, Project
 from planc.tools.diff import Change, Verdict, compare
-from planc.tools.diff.git_repository import BaseCommit, GitError, NoRepository, Repository
+from planc.tools.diff.revisions.git_repository import BaseCommit, GitError, NoRepository, Repository
 from planc_runtime.results.line_coverage import read_line_coverage
 from planc_runtime.results.scenario_coverage import read_executed_lines
 

@@ -15,7 +15,7 @@ from planc.execution.impact.line_coverage_store import Measurement, RunCondition
 from planc.execution.impact.python_diff import first_executed_difference
 from planc.execution.impact.scenario_dependencies import Dependencies
 from planc.execution.impact.work_tree import Blobs, WorkTree
-from planc.tools.diff.referenced_code_discovery import SUFFIX, semantic_hash
+from planc.tools.diff.files.referenced_code_discovery import SUFFIX, semantic_hash
 
 _SAVES_COVERAGE_ON_KILL = ("sim", "local")
 """Backends on which a killed node has already saved its coverage."""

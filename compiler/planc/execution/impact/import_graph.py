@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from planc.execution.impact.work_tree import WorkTree
-from planc.tools.diff.referenced_code_discovery import (
+from planc.tools.diff.files.referenced_code_discovery import (
     SUFFIX,
     imports_as_written,
     parse_python,

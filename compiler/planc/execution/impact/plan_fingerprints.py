@@ -12,7 +12,11 @@ from typing import TYPE_CHECKING
 
 from planc.cache import Inputs
 from planc.config import CONFIG
-from planc.tools.diff.referenced_code_discovery import CodeReference, files_of, possible_references
+from planc.tools.diff.files.referenced_code_discovery import (
+    CodeReference,
+    files_of,
+    possible_references,
+)
 
 if TYPE_CHECKING:
     from planc.pipeline import PlanResult, Result

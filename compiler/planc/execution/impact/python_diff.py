@@ -11,7 +11,7 @@ import ast
 import warnings
 from collections.abc import Collection, Iterator, Sequence
 
-from planc.tools.diff.referenced_code_discovery import parse_python
+from planc.tools.diff.files.referenced_code_discovery import parse_python
 
 _BLOCKS = ("body", "orelse", "finalbody")
 _CLAUSES = ("handlers", "cases")

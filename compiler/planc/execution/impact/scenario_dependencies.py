@@ -15,15 +15,15 @@ from planc.execution.impact.work_tree import WorkTree
 from planc.model.base import Part
 from planc.model.project_programs import may_run_project_files
 from planc.pipeline.diff_snapshots import snapshot
-from planc.tools.diff.declaration_usage import DeclarationUsage
-from planc.tools.diff.referenced_code_discovery import (
+from planc.tools.diff.files.referenced_code_discovery import (
     SUFFIX,
     CodeReference,
     code_references,
     programs_in_command,
 )
-from planc.tools.diff.revision_snapshot import Revision
-from planc.tools.diff.stack_files import InputFilter
+from planc.tools.diff.files.stack_files import InputFilter
+from planc.tools.diff.revisions.declaration_usage import DeclarationUsage
+from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc_host import optional_parts
 
 _SHELL = re.compile(r"(^|[\s/])(ba|da|z)?sh\s|\.sh\b|\bmake\b")

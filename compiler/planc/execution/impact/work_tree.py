@@ -16,7 +16,7 @@ from functools import cached_property
 from pathlib import Path
 
 from planc.project.project import Project
-from planc.tools.diff.git_repository import GitError, Repository
+from planc.tools.diff.revisions.git_repository import GitError, Repository
 from planc_formats.git_blob_hashes import blob_hash
 
 Blobs = Mapping[str, str]

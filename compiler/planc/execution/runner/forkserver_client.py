@@ -69,7 +69,7 @@ class ForkServer:
         self._lock = threading.Lock()
         self._requests, server_end = socket.socketpair()
         with server_end:
-            module = ("-m", "planc_runtime.forkserver")
+            module = ("-m", "planc_runtime.forkserver.server")
             self._process = subprocess.Popen(
                 [sys.executable, *module, str(server_end.fileno()), *options],
                 cwd=root,
@@ -96,7 +96,7 @@ class ForkServer:
 
         The `descriptors` have the same numbers in the new process.
         """
-        from planc_runtime.session_request import ForkRequest
+        from planc_runtime.session.request import ForkRequest
 
         read_fd, write_fd = os.pipe()
         message = ForkRequest(arguments, environment, descriptors).encode()

@@ -30,7 +30,7 @@ from planc_host.system_calls.processes import (
 )
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.session_ledger import secrets_in
-from planc_runtime.session_request import TERMINAL_VARIABLE
+from planc_runtime.session.request import TERMINAL_VARIABLE
 
 TICK = 0.2
 """Seconds between two calls of the observer while the process writes nothing."""

@@ -16,7 +16,7 @@ from planc_host.written_files.listing import announce
 from planc_host.written_files.signatures import Output
 from planc_runtime.errors import PlancError
 from planc_runtime.results.report_outputs import OPTION, claim_for_run, replacing_outputs
-from planc_runtime.session_request import SessionRequest
+from planc_runtime.session.request import SessionRequest
 
 LOG = "pytest.log"
 _REQUEST = ".request.json"

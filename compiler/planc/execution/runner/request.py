@@ -11,7 +11,7 @@ from planc.config.loader import load_config
 from planc.execution.runner.purposes import TEST, KnownBugs, Purpose, Settings
 from planc_host.startup_tuning import session_variables
 from planc_host.system_calls.paths import relative_path
-from planc_runtime.session_request import REQUEST_OPTION, SessionRequest
+from planc_runtime.session.request import REQUEST_OPTION, SessionRequest
 from planc_vocabulary import run_budget
 
 WITHOUT_PROJECT_SETTINGS = ("-c", os.devnull, "--rootdir=.", "--noconftest", "--confcutdir=.")
@@ -58,7 +58,7 @@ class RunRequest(SessionRequest):
     def arguments(self, request_file: PurePath) -> list[str]:
         """Return the command line of pytest, given the file that this request was written to."""
         options = [
-            *("-p", "planc_runtime.parent_watchdog"),
+            *("-p", "planc_runtime.pytest_plugin.parent_watchdog"),
             f"{REQUEST_OPTION}={request_file}",
             # Scenarios contain no assert statements that pytest needs to rewrite.
             "--assert=plain",

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from planc.project.project import Compiled, CompiledPlan
 from planc_host.system_calls.paths import relative_path
-from planc_runtime.session_request import IndexedTest
+from planc_runtime.session.request import IndexedTest
 
 
 def index_of(compiled: Compiled, root: Path) -> dict[str, list[IndexedTest]]:

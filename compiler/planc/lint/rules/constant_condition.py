@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc import model as m
-from planc.analysis import constant_folding
+from planc.analysis.expressions import constant_folding
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.lint.static_values import shape

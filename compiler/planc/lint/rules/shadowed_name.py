@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from planc.analysis.symbol_tables import KINDS, SHARING_KINDS
+from planc.analysis.names.symbol_tables import KINDS, SHARING_KINDS
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject

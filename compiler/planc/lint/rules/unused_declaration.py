@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from planc import model as m
-from planc.analysis.symbol_tables import Declared
+from planc.analysis.names.symbol_tables import Declared
 from planc.diagnostics import Edit
 from planc.lint.name_usage import deletion_span, used_names
 from planc.lint.rule import Finding, rule

@@ -15,6 +15,6 @@ as weaker or stronger needs code. So does each new exemption from the recovery c
 
 from planc.tools.diff.change import Change, Verdict
 from planc.tools.diff.compare import Comparison, compare
-from planc.tools.diff.revision_snapshot import Snapshot
+from planc.tools.diff.revisions.revision_snapshot import Snapshot
 
 __all__ = ["Change", "Comparison", "Snapshot", "Verdict", "compare"]

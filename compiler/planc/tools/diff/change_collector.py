@@ -14,10 +14,10 @@ from typing import Any
 
 from planc import model as m
 from planc.source.span import Span
-from planc.tools.diff.canonical_form import Canonicalizer, Env, Form
 from planc.tools.diff.change import DIFFERENT, STRONGER, Change, Verdict, combine_verdicts
-from planc.tools.diff.revision_snapshot import Revision
-from planc.tools.diff.stricter_edit_caveats import Caveat, either
+from planc.tools.diff.conditions.stricter_edit_caveats import Caveat, either
+from planc.tools.diff.normalization.canonical_form import Canonicalizer, Env, Form
+from planc.tools.diff.revisions.revision_snapshot import Revision
 
 
 @dataclass(frozen=True)

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc import model as m
-from planc.tools.diff.canonical_form import Canonicalizer, Env
 from planc.tools.diff.change import Change
 from planc.tools.diff.change_collector import PendingChange
 from planc.tools.diff.check_code.references import check_references
 from planc.tools.diff.digests import digest
-from planc.tools.diff.revision_snapshot import Revision
+from planc.tools.diff.normalization.canonical_form import Canonicalizer, Env
+from planc.tools.diff.revisions.revision_snapshot import Revision
 
 
 class _ByName(Revision):

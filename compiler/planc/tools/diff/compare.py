@@ -14,9 +14,9 @@ from dataclasses import dataclass, replace
 from planc import model as m
 from planc.diagnostics import Diagnostic
 from planc.source.span import Span
-from planc.tools.diff import referenced_code_comparison
-from planc.tools.diff.acceptances import with_acceptances
-from planc.tools.diff.accepted_advisories import compare_accepted_advisories
+from planc.tools.diff.acceptance.acceptances import with_acceptances
+from planc.tools.diff.acceptance.accepted_advisories import compare_accepted_advisories
+from planc.tools.diff.acceptance.removal_allowlist import Removals
 from planc.tools.diff.change import (
     DIFFERENT,
     NEUTRAL,
@@ -30,26 +30,26 @@ from planc.tools.diff.change_collector import Differ, PendingChange
 from planc.tools.diff.change_contents import Contents
 from planc.tools.diff.check_code.comparison import compare_check_code, compare_pytest
 from planc.tools.diff.check_code.renaming import with_current_references
-from planc.tools.diff.command_file_comparison import OwnerPair, compare_command_files
-from planc.tools.diff.config_comparison import compare as compare_settings
-from planc.tools.diff.coverage_comparison import compare_coverage
-from planc.tools.diff.declaration_comparison import compare as compare_declarations
-from planc.tools.diff.declaration_usage import DeclarationUsage
-from planc.tools.diff.entity_matching import LocatedScenario, Matches, identify
+from planc.tools.diff.declarations.declaration_comparison import compare as compare_declarations
+from planc.tools.diff.declarations.entity_matching import LocatedScenario, Matches, identify
+from planc.tools.diff.declarations.renamed_operations import with_current_names
+from planc.tools.diff.files import referenced_code_comparison
+from planc.tools.diff.files.command_file_comparison import OwnerPair, compare_command_files
+from planc.tools.diff.files.config_comparison import compare as compare_settings
+from planc.tools.diff.files.coverage_comparison import compare_coverage
 from planc.tools.diff.recovery.comparison import with_new_exemptions
-from planc.tools.diff.removal_allowlist import Removals
-from planc.tools.diff.renamed_operations import with_current_names
-from planc.tools.diff.revision_snapshot import Revision, Snapshot
-from planc.tools.diff.scenario_comparison import (
+from planc.tools.diff.revisions.declaration_usage import DeclarationUsage
+from planc.tools.diff.revisions.revision_snapshot import Revision, Snapshot
+from planc.tools.diff.scenarios.scenario_comparison import (
     compare_inherited,
     compare_severities,
     compare_simulators,
     compare_stress,
     text_of_seed,
 )
-from planc.tools.diff.scenario_comparison import compare_scenario as compare_scenarios
-from planc.tools.diff.statement_comparison import compare_statements
-from planc.tools.diff.tag_comparison import compare_tags
+from planc.tools.diff.scenarios.scenario_comparison import compare_scenario as compare_scenarios
+from planc.tools.diff.scenarios.tag_comparison import compare_tags
+from planc.tools.diff.statements.statement_comparison import compare_statements
 from planc_host.path_containment import is_below
 
 

@@ -15,9 +15,9 @@ from planc.source.span import Span
 from planc.tools.diff.recovery.comparison import rows_of
 from planc.tools.diff.recovery.exemption_rules import RULES, TracedTest
 from planc.tools.diff.recovery.scenario_trace import trace
-from planc.tools.diff.revision_snapshot import Revision
+from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc.tools.show import checklist_terms as terms
-from planc.tools.show.checklist_terms import Entry, Role
+from planc.tools.show.checklist_terms import ChecklistEntry, Role
 from planc.tools.show.diagram_model import Diagrams
 from planc.tools.show.load_prose import RUNS, setup_of, stress_limits
 from planc.tools.show.text_formatting import SourceText
@@ -62,31 +62,35 @@ class _Checklist:
             for row in rows_of(revision, scenario)
         ]
 
-    def entries(self, drawn: Collection[str]) -> Iterator[Entry]:
+    def entries(self, drawn: Collection[str]) -> Iterator[ChecklistEntry]:
         for part in self.parts:
             if isinstance(part, _CHECKS) and self.source_text.of(part.span) not in drawn:
-                yield Entry(Role.CHECKS, terms.NESTED_CHECK.name, self.quoted(part.span))
+                yield ChecklistEntry(Role.CHECKS, terms.NESTED_CHECK.name, self.quoted(part.span))
         has = self.contents()
         for check in IMPLIED_CHECKS:
             if check.applies(has):
-                yield Entry(
+                yield ChecklistEntry(
                     Role.CHECKS if check.can_fail else Role.REQUIRES, check.name, check.rule
                 )
         if Has.LOAD in has:
             for run in self.runs:
-                yield Entry(Role.RUNS, f"{run} run", f"it {RUNS[run]}")
+                yield ChecklistEntry(Role.RUNS, f"{run} run", f"it {RUNS[run]}")
         for added in additions_for(self.facts, setup_of(self.plan, self.scenario, self.facts)):
-            yield Entry(Role.ADDS, f"{added.kind}s", added.description)
+            yield ChecklistEntry(Role.ADDS, f"{added.kind}s", added.description)
         for name, tag in verdict_tags_among((*self.plan.tags, *self.scenario.tags)).items():
-            yield Entry(Role.TAG, name, tag.effect)
+            yield ChecklistEntry(Role.TAG, name, tag.effect)
         of_rows = {tag for row in row_details(self.scenario) for tag in row.tags}
         for name in sorted(of_rows & VERDICT_TAGS.keys()):
-            yield Entry(Role.TAG, name, f"in the rows with this tag, {VERDICT_TAGS[name].effect}")
+            yield ChecklistEntry(
+                Role.TAG, name, f"in the rows with this tag, {VERDICT_TAGS[name].effect}"
+            )
         for term, cause in (*self.allowed_exits(), *self.accepted_results(), *self.omitted_runs()):
-            yield Entry(Role.EXEMPTS, term.name, cause)
+            yield ChecklistEntry(Role.EXEMPTS, term.name, cause)
         for exemption in EXEMPTIONS:
             if has & exemption.concerns:
-                yield from (Entry(Role.EXEMPTS, exemption.name, e) for e in self.causes(exemption))
+                yield from (
+                    ChecklistEntry(Role.EXEMPTS, exemption.name, e) for e in self.causes(exemption)
+                )
 
     def contents(self) -> Has:
         facts = self.facts

@@ -25,7 +25,7 @@ class Role(StrEnum):
     EXEMPTS = "exempts"
 
 
-class Entry(NamedTuple):
+class ChecklistEntry(NamedTuple):
     role: Role
     name: str
     """A name that `planc explain` knows."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc import model as m
-from planc.analysis.constant_folding import number_of
+from planc.analysis.expressions.constant_folding import number_of
 from planc.model.blocks import inlined
 from planc.model.scenario_facts import facts_of, services_of, workloads_of
 from planc.tools.show.text_formatting import share

@@ -17,7 +17,7 @@ from planc.model.blocks import places_of
 from planc.model.scenario_facts import known_bug_of
 from planc.model.timeline import Constants, Guesses, Time, Timed, timed_statements
 from planc.model.titled_parts import sections
-from planc.tools.show.checklist_terms import Entry
+from planc.tools.show.checklist_terms import ChecklistEntry
 from planc.tools.show.fault_ends import FaultEnds
 from planc.tools.show.text_formatting import SourceText, seconds
 from planc.vocabulary import FAULTS
@@ -52,7 +52,7 @@ class Timeline:
     line: int
     bars: list[Bar] = field(default_factory=list)
     certain: bool = True
-    checklist: tuple[Entry, ...] = ()
+    checklist: tuple[ChecklistEntry, ...] = ()
 
     @property
     def length(self) -> float:

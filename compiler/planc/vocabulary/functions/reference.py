@@ -17,7 +17,7 @@ _HEAD = """# Functions
 A function can appear in any [expression](expressions.md). This plan is in
 [the project of `planc init`](../tutorial.md):
 
-<!-- brings: compiler/planc/optional/cli/starter as . -->
+<!-- brings: compiler/planc/init/demo as . -->
 ```plan title="plans/functions.plan"
 plan "Functions"
 

@@ -39,7 +39,7 @@ _PREPARATIONS = frozenset({"PREPARE", "DEALLOCATE"})
 _PING = re.compile(r"\s*+(?:/\*[^*]*+\*/\s*+)?(?:select|do)\s++1[\s;]*+", re.IGNORECASE)
 
 
-class Session:
+class SqlSession:
     obstacle = ""
     """What makes the bytes unreadable. `receive` then only signals that some have arrived."""
     timeout_undoes_all = False
@@ -54,7 +54,7 @@ class Session:
         raise NotImplementedError
 
 
-def session_for(opening: bytes) -> Session | None:
+def session_for(opening: bytes) -> SqlSession | None:
     """Recognize a protocol by the first bytes of its client, which the session must get next."""
     if login := _POSTGRES_LOGIN.match(opening):
         return _Postgres(login.start(1) + int.from_bytes(login[1]))
@@ -68,7 +68,7 @@ def session_for(opening: bytes) -> Session | None:
     return _Unreadable("a compressed connection") if capabilities & _MYSQL_COMPRESSION else _MySql()
 
 
-class _Unreadable(Session):
+class _Unreadable(SqlSession):
     def __init__(self, obstacle: str) -> None:
         self.obstacle = obstacle
         self._is_asked = False
@@ -114,7 +114,7 @@ class _Command(NamedTuple):
     sql: str = ""
 
 
-class _Readable(Session):
+class _Readable(SqlSession):
     """A session whose transactions are followed."""
 
     def __init__(self, dialect: Dialect, answers: _Messages) -> None:

@@ -12,7 +12,7 @@ from planc_host import project_environment
 from planc_runtime.backend_support.launch import binary_lookup, node_coverage
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.node import Launch, Placement
-from planc_runtime.session_request import TMPDIR_VARIABLE
+from planc_runtime.session.request import TMPDIR_VARIABLE
 
 _ROOT = Path(__file__).resolve().parents[3]
 HOST_ROOT = Path("/")

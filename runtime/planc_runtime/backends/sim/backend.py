@@ -11,15 +11,15 @@ import sys
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 
-from planc_runtime.backends.sim import determinism_tracing
+from planc_runtime.backends.sim.budgets.watchdog import Watchdog
 from planc_runtime.backends.sim.cluster_environment import SimWorld
-from planc_runtime.backends.sim.code_cache import CODE_CACHE, dataclasses_compiled_once
-from planc_runtime.backends.sim.deterministic_task_hashes import silence
-from planc_runtime.backends.sim.event_loop import SimLoop
-from planc_runtime.backends.sim.garbage_collection import COLLECTION_POLICY
 from planc_runtime.backends.sim.halt_errors import Deadlock, NothingScheduled, ProcessGone
+from planc_runtime.backends.sim.processes.code_cache import CODE_CACHE, dataclasses_compiled_once
+from planc_runtime.backends.sim.processes.garbage_collection import COLLECTION_POLICY
+from planc_runtime.backends.sim.scheduling import determinism_tracing
+from planc_runtime.backends.sim.scheduling.deterministic_task_hashes import silence
+from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
 from planc_runtime.backends.sim.stdlib_patching import install
-from planc_runtime.backends.sim.watchdog import Watchdog
 from planc_runtime.errors import NotSupported, OutOfTime, OverBudget, RunawayInterrupt
 from planc_runtime.interfaces.backend import Settings, Traits, World
 

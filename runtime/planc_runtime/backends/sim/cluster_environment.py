@@ -12,16 +12,16 @@ from typing import Any
 from planc_host.file_view import hindrances
 from planc_host.file_view.entered_view import Entered
 from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
-from planc_runtime.backends.sim import native_sockets
-from planc_runtime.backends.sim.event_loop import SimLoop
-from planc_runtime.backends.sim.fault_handles import SimFaultHandle
-from planc_runtime.backends.sim.fault_injection import CAPABILITIES, FaultMixin
+from planc_runtime.backends.sim.faults.fault_handles import SimFaultHandle
+from planc_runtime.backends.sim.faults.fault_injection import CAPABILITIES, FaultMixin
 from planc_runtime.backends.sim.host import Host
-from planc_runtime.backends.sim.module_isolation import PrivateState
-from planc_runtime.backends.sim.network import Network
+from planc_runtime.backends.sim.networking import native_sockets
+from planc_runtime.backends.sim.networking.network import Network
 from planc_runtime.backends.sim.node import SimNode
-from planc_runtime.backends.sim.node_process_lifecycle import Incarnation
-from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.processes.module_isolation import PrivateState
+from planc_runtime.backends.sim.processes.node_process_lifecycle import Incarnation
+from planc_runtime.backends.sim.processes.process import Process
+from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
 from planc_runtime.errors import NotSupported, PlancError
 from planc_runtime.interfaces.backend import Settings, UserCodeLimit
 from planc_runtime.interfaces.node import Launch, Placement
@@ -56,7 +56,7 @@ class SimWorld(FaultMixin, WatchedWorld):
         self._host_processes: dict[str, Process] = {}
         self._pids = 0
         if AT_STEP in settings.faults:
-            from planc_runtime.backends.sim.node_steps import SimStepWatch
+            from planc_runtime.backends.sim.faults.node_steps import SimStepWatch
 
             self._steps = SimStepWatch(loop)
         self.real_sockets = native_sockets.real_sockets()
@@ -103,7 +103,7 @@ class SimWorld(FaultMixin, WatchedWorld):
         self.loop.modules.enable_user_code()
 
     def limit_user_code(self, limit: UserCodeLimit, module: str) -> None:
-        from planc_runtime.backends.sim.user_code_timer import UserCodeTimer
+        from planc_runtime.backends.sim.budgets.user_code_timer import UserCodeTimer
 
         self.loop.user_code_timer = UserCodeTimer(self.loop, limit, module)
 
@@ -213,7 +213,7 @@ class SimWorld(FaultMixin, WatchedWorld):
             routes = launch.sandbox.localhost.items()
             node.host.localhost = {port: self.network.hosts[to].address for port, to in routes}
         if self._steps is not None:
-            from planc_runtime.backends.sim.node_steps import NodeSteps
+            from planc_runtime.backends.sim.faults.node_steps import NodeSteps
 
             incarnation.steps = NodeSteps(incarnation, self._steps)
         self.incarnations.append(incarnation)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NoReturn
 
 from planc_host.platform_support import ON_LOCAL, with_backend
-from planc_runtime.backends.sim.current_process import PROCESS
+from planc_runtime.backends.sim.processes.current_process import PROCESS
 from planc_runtime.backends.sim.unsupported import raise_unsupported
 
 

@@ -12,14 +12,14 @@ from types import AsyncGeneratorType, CodeType, CoroutineType, FrameType, Genera
 from typing import TYPE_CHECKING, Any
 
 from planc_host.platform_support import ON_LOCAL
-from planc_runtime.backends.sim.package_sharing_policy import is_installed
+from planc_runtime.backends.sim.processes.package_sharing_policy import is_installed
 from planc_runtime.errors import Inconclusive
 from planc_vocabulary.phrases import first_few
 
 if TYPE_CHECKING:
     from asyncio import Task
 
-    from planc_runtime.backends.sim.callbacks import Callback
+    from planc_runtime.backends.sim.scheduling.callbacks import Callback
 
 _MAX_SHOWN = 40
 _SUSPENDED = {

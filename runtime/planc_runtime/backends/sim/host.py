@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping
 
-from planc_runtime.backends.sim.clock import Clock
-from planc_runtime.backends.sim.disk import Disk
-from planc_runtime.backends.sim.ports import WILDCARDS, Ports
+from planc_runtime.backends.sim.networking.ports import WILDCARDS, Ports
+from planc_runtime.backends.sim.scheduling.clock import Clock
+from planc_runtime.backends.sim.storage.disk import Disk
 from planc_runtime.interfaces.fault_rules import ResourceRule
 
 

@@ -15,14 +15,14 @@ from planc_host.program_lookup import import_advice
 from planc_runtime.backend_support.launch.config_files import write_files
 from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
 from planc_runtime.backends.sim.host import Host
-from planc_runtime.backends.sim.module_isolation import resolve
-from planc_runtime.backends.sim.node_process_lifecycle import Incarnation, Main
+from planc_runtime.backends.sim.processes.module_isolation import resolve
+from planc_runtime.backends.sim.processes.node_process_lifecycle import Incarnation, Main
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
 
 if TYPE_CHECKING:
-    from planc_runtime.backends.sim.event_loop import SimLoop
+    from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
 
 _RUNNING = NodeState.RUNNING
 

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NoReturn
 
-from planc_runtime.backends.sim.current_process import PROCESS
+from planc_runtime.backends.sim.processes.current_process import PROCESS
 from planc_runtime.errors import NotSupported
 
 if TYPE_CHECKING:
-    from planc_runtime.backends.sim.process import Process
+    from planc_runtime.backends.sim.processes.process import Process
 
 
 def raise_unsupported(process: Process | None, what: str, help: str) -> NoReturn:

@@ -15,8 +15,8 @@ from planc_runtime.checkers.witnesses import at_edge_of_loss
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
 from planc_runtime.history.witness import Witness
-from planc_runtime.plan.value_diff import hidden_difference
-from planc_runtime.plan.value_formatting import show
+from planc_runtime.plan.expressions.value_diff import hidden_difference
+from planc_runtime.plan.values.value_formatting import show
 from planc_vocabulary.result_kinds import UNREADABLE, ResultKind
 
 _LISTED = 200

@@ -9,8 +9,8 @@ from typing import Any, get_args
 from planc_runtime.checkers.counterexample import counterexample_data
 from planc_runtime.checkers.cross_service.appearances import (
     Findings,
+    IdentifiedRequest,
     Kind,
-    Request,
     Rule,
     Snapshot,
     Violation,
@@ -44,7 +44,7 @@ _MARKS: dict[Kind, str] = {
 
 
 def appearance_verdict(
-    requests: Sequence[Request],
+    requests: Sequence[IdentifiedRequest],
     snapshots: Sequence[Snapshot],
     rule: Rule,
     faults: Sequence[FaultWindow] = (),
@@ -119,7 +119,7 @@ def appearance_verdict(
     return Verdict(Result.PASSED, measured, data=data)
 
 
-def _unmatchable(requests: Sequence[Request], rows: Sequence[Any]) -> Verdict:
+def _unmatchable(requests: Sequence[IdentifiedRequest], rows: Sequence[Any]) -> Verdict:
     example = value_text(next(each.id for each in requests if each.id is not None))
     reason = f"the query never returned an id like {example}, so a wrong query or id would pass too"
     advice = (
@@ -130,7 +130,7 @@ def _unmatchable(requests: Sequence[Request], rows: Sequence[Any]) -> Verdict:
     return Verdict(Result.INCONCLUSIVE, reason, evidence=[advice], kind=ResultKind.VACUOUS)
 
 
-def _threatened(requests: Sequence[Request], restart: Fault, rule: Rule) -> int:
+def _threatened(requests: Sequence[IdentifiedRequest], restart: Fault, rule: Rule) -> int:
     """Return the number of required operations whose effect a restart could have destroyed.
 
     What other nodes acknowledge while one is down counts too, because it has to wait for that node.
@@ -174,7 +174,10 @@ def _failure(findings: Findings, rule: Rule, faults: Sequence[FaultWindow]) -> V
 
 
 def _witness(
-    findings: Findings, requests: Sequence[Request], snapshots: Sequence[Snapshot], rule: Rule
+    findings: Findings,
+    requests: Sequence[IdentifiedRequest],
+    snapshots: Sequence[Snapshot],
+    rule: Rule,
 ) -> Witness | None:
     """Choose one operation of the first kind of violation."""
     if not findings.violations:
@@ -244,7 +247,7 @@ def _counterexample(violations: Sequence[Violation]) -> dict[str, Any]:
     return {"operations": sorted(marks), "evidence": evidence}
 
 
-def _blamed(violation: Violation) -> list[Request]:
+def _blamed(violation: Violation) -> list[IdentifiedRequest]:
     is_promise = violation.kind in ("missing", "still present")
     return [each for each in violation.requests if each.acknowledged or not is_promise][:_EXAMPLES]
 
@@ -274,7 +277,7 @@ def _other_rows(findings: Findings) -> str:
 
 def _doubt(
     findings: Findings,
-    requests: Sequence[Request],
+    requests: Sequence[IdentifiedRequest],
     snapshots: Sequence[Snapshot],
     rule: Rule,
     faults: Sequence[FaultWindow],
@@ -282,7 +285,7 @@ def _doubt(
 ) -> list[str]:
     """Return why a check without violations is not a pass, followed by the evidence."""
 
-    def lines(some: Sequence[Request]) -> list[str]:
+    def lines(some: Sequence[IdentifiedRequest]) -> list[str]:
         return [operation_line(each.operation, faults) for each in some[:_EXAMPLES]]
 
     if not findings.required:

@@ -23,7 +23,7 @@ _NOT_RECEIVED = UNANSWERED | {ReplyClass.LOGIN_FAILED}
 
 
 @dataclass(frozen=True, slots=True)
-class Request:
+class IdentifiedRequest:
     """An operation and the id by which a query shows it."""
 
     operation: Operation
@@ -71,7 +71,7 @@ class Rule:
 @dataclass(frozen=True, slots=True)
 class Violation:
     kind: Kind
-    requests: Sequence[Request]
+    requests: Sequence[IdentifiedRequest]
     """The operations with the id."""
     snapshot: Snapshot
     """The first snapshot that proves the violation."""
@@ -87,15 +87,15 @@ class Findings:
     """The number of operations that were acknowledged when the check began."""
     found: int = 0
     """The number of those that appeared."""
-    awaited: list[Request] = field(default_factory=list)
+    awaited: list[IdentifiedRequest] = field(default_factory=list)
     """The required operations for which the latest snapshot of a node is not right."""
     repeated: int = 0
     """The number of ids that the service received again, and may have accepted at least once."""
-    late: list[Request] = field(default_factory=list)
+    late: list[IdentifiedRequest] = field(default_factory=list)
     """The operations that only a slow query returned, so that they may have missed the deadline."""
-    ambiguous: list[Sequence[Request]] = field(default_factory=list)
+    ambiguous: list[Sequence[IdentifiedRequest]] = field(default_factory=list)
     """The groups of operations that share an id although the plan says that ids are unique."""
-    unidentified: list[Request] = field(default_factory=list)
+    unidentified: list[IdentifiedRequest] = field(default_factory=list)
     """The acknowledged operations without an id."""
     other_rows: list[Any] = field(default_factory=list)
     """The ids that belong to no known operation, from the snapshot with the most significant."""
@@ -110,13 +110,13 @@ class Findings:
 
 
 def check_appearances(
-    requests: Sequence[Request], snapshots: Sequence[Snapshot], rule: Rule
+    requests: Sequence[IdentifiedRequest], snapshots: Sequence[Snapshot], rule: Rule
 ) -> Findings:
     """Compare operations with the snapshots of a query, which are in order of time."""
     return _Checker(requests, snapshots, rule).check()
 
 
-def may_be_refuted(requests: Sequence[Request], rule: Rule) -> bool:
+def may_be_refuted(requests: Sequence[IdentifiedRequest], rule: Rule) -> bool:
     """Return whether a row may still come that belongs to a refused operation."""
     accepted = {canonical(each.id) for each in requests if each.acknowledged and rule.shared_ids}
     return any(
@@ -131,7 +131,7 @@ def may_be_refuted(requests: Sequence[Request], rule: Rule) -> bool:
 
 
 def shown_effects(
-    requests: Sequence[Request], snapshots: Sequence[Snapshot], rule: Rule
+    requests: Sequence[IdentifiedRequest], snapshots: Sequence[Snapshot], rule: Rule
 ) -> list[tuple[Operation, bool]]:
     """Return the operations with an unknown outcome, and whether the last poll shows each effect.
 
@@ -157,20 +157,20 @@ def shown_effects(
     ]
 
 
-def _is_repeated(group: Sequence[Request]) -> bool:
+def _is_repeated(group: Sequence[IdentifiedRequest]) -> bool:
     attempts = [each.operation for each in group]
     refused = [o for o in attempts if o.outcome is Outcome.FAIL]
     unsent = sum(o.reply_class in _NOT_RECEIVED for o in refused)
     return len(refused) < len(attempts) and len(attempts) - unsent > 1
 
 
-def _is_ambiguous(group: Sequence[Request]) -> bool:
+def _is_ambiguous(group: Sequence[IdentifiedRequest]) -> bool:
     return len(group) > 1 and any(each.operation.outcome is not Outcome.FAIL for each in group)
 
 
 class _Checker:
     def __init__(
-        self, requests: Sequence[Request], snapshots: Sequence[Snapshot], rule: Rule
+        self, requests: Sequence[IdentifiedRequest], snapshots: Sequence[Snapshot], rule: Rule
     ) -> None:
         self._rule = rule
         self._snapshots = snapshots
@@ -178,8 +178,8 @@ class _Checker:
         self._normalizer.learn(each.id for each in requests)
         for ids in {id(each.ids): each.ids for each in snapshots}.values():
             self._normalizer.learn(ids)
-        self._groups: dict[Hashable, list[Request]] = {}
-        self._anonymous: list[Request] = []
+        self._groups: dict[Hashable, list[IdentifiedRequest]] = {}
+        self._anonymous: list[IdentifiedRequest] = []
         for each in requests:
             if each.id is None:
                 self._anonymous.append(each)
@@ -296,7 +296,7 @@ class _Checker:
             if snapshot.final and (self._rule.shared_ids or not _is_ambiguous(group)):
                 self._report(key, Violation("still present", group, snapshot, count))
 
-    def _settled(self, request: Request, time: float) -> None:
+    def _settled(self, request: IdentifiedRequest, time: float) -> None:
         """Record the time at which a snapshot was first right about an operation."""
         rule, findings = self._rule, self._findings
         findings.complete_at = max(time, findings.complete_at or time)
@@ -308,7 +308,7 @@ class _Checker:
             return not count
         return not self._rule.at_least_once or count >= self._rows_needed(self._groups[key])
 
-    def _rows_needed(self, group: Sequence[Request]) -> int:
+    def _rows_needed(self, group: Sequence[IdentifiedRequest]) -> int:
         """Return 1, unless the service has issued one id for different requests."""
         rule = self._rule
         if len(group) == 1 or rule.shared_ids or not rule.ids_from_results:

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from planc_runtime.checkers.cross_service.appearances import Request
+from planc_runtime.checkers.cross_service.appearances import IdentifiedRequest
 from planc_runtime.checkers.cross_service.row_values import Normalizer
 
 _WORD = re.compile(r"[^\W_]+")
@@ -18,7 +18,7 @@ _MAX_SHAPES = 100
 """Generated texts each have a shape of their own, and every shape is tried on every row."""
 
 
-def similar_rows(requests: Sequence[Request], rows: Sequence[Any]) -> int:
+def similar_rows(requests: Sequence[IdentifiedRequest], rows: Sequence[Any]) -> int:
     """Return the number of distinct rows that have the shape of an operation's id."""
     normalizer = Normalizer()
     normalizer.learn([*(each.id for each in requests), *rows])

@@ -11,7 +11,7 @@ from math import inf
 from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.cross_service.appearances import Request, Snapshot
+from planc_runtime.checkers.cross_service.appearances import IdentifiedRequest, Snapshot
 from planc_runtime.checkers.cross_service.row_values import Normalizer
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.history.operation import Operation, Outcome
@@ -21,18 +21,18 @@ _REPEATS = 3
 """The number of requests that are sent again for each restart."""
 
 
-def repeats_across(requests: Sequence[Request], restart: Fault) -> int:
+def repeats_across(requests: Sequence[IdentifiedRequest], restart: Fault) -> int:
     """Return the number of ids that were acknowledged before a restart and answered after it."""
     before = {canonical(each.id) for each in _before(requests, restart)}
     return len(before & {canonical(e.id) for e in requests if _is_answered_after(e, restart)})
 
 
-def unspanned(requests: Sequence[Request], restarts: Sequence[Fault]) -> list[Fault]:
+def unspanned(requests: Sequence[IdentifiedRequest], restarts: Sequence[Fault]) -> list[Fault]:
     """Return the restarts that had an id to forget, of which none was sent again."""
     return [e for e in restarts if _before(requests, e) and not repeats_across(requests, e)]
 
 
-def to_repeat(requests: Sequence[Request], restarts: Sequence[Fault]) -> list[Operation]:
+def to_repeat(requests: Sequence[IdentifiedRequest], restarts: Sequence[Fault]) -> list[Operation]:
     """Return the operations that must be sent again, so that a repeat spans every restart.
 
     The latest ones are the least likely to have outlived a key's time to live.
@@ -53,11 +53,11 @@ def has_appeared(id_: Any, snapshots: Sequence[Snapshot]) -> bool:
     return normalizer.key(id_) in map(normalizer.key, ids)
 
 
-def _before(requests: Sequence[Request], restart: Fault) -> list[Request]:
+def _before(requests: Sequence[IdentifiedRequest], restart: Fault) -> list[IdentifiedRequest]:
     return [e for e in requests if e.id is not None and e.acknowledged_by(restart.start)]
 
 
-def _is_answered_after(request: Request, restart: Fault) -> bool:
+def _is_answered_after(request: IdentifiedRequest, restart: Fault) -> bool:
     operation = request.operation
     if operation.invoked < restart.start or operation.completed is None:
         return False

@@ -26,7 +26,12 @@ from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.operation_formatting import action, value_text
 from planc_runtime.checkers.realtime_order import precedes
-from planc_runtime.checkers.sessions.session_extraction import Access, Session, Sessions, Version
+from planc_runtime.checkers.sessions.session_extraction import (
+    Access,
+    ProcessSession,
+    Sessions,
+    Version,
+)
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Verdict
 from planc_vocabulary.phrases import plural
@@ -37,7 +42,7 @@ class Requirement:
     """A version that a session's reads must not be older than, and the reason."""
 
     version: Version
-    source: Session
+    source: ProcessSession
     place: int
     """The position of the version in the session that imposes the requirement."""
     because: Sequence[Operation]
@@ -65,7 +70,7 @@ def writes_follow_reads(history: History, *, options: Mapping[str, Any], budget:
 
 class Rule(Protocol):
     def demands(
-        self, sessions: Sessions, session: Session, key: Hashable, place: int
+        self, sessions: Sessions, session: ProcessSession, key: Hashable, place: int
     ) -> Iterator[Requirement]:
         """Yield the versions that a session's read of a key must not be older than.
 
@@ -80,7 +85,7 @@ class OwnAccesses:
     writes: bool
 
     def demands(
-        self, sessions: Sessions, session: Session, key: Hashable, place: int
+        self, sessions: Sessions, session: ProcessSession, key: Hashable, place: int
     ) -> Iterator[Requirement]:
         for access in session.track(key, writes=self.writes).before(place):
             if access.version is not None:
@@ -91,7 +96,7 @@ class OwnAccesses:
 class _ObservedPrefix:
     """The prefix of another session that a session has observed."""
 
-    other: Session
+    other: ProcessSession
     reach: int
     """The position of the other session's latest write that was read."""
     read: Operation
@@ -110,7 +115,7 @@ class SeenSessions:
     _observed_until: dict[int, int] = field(default_factory=dict)
 
     def demands(
-        self, sessions: Sessions, session: Session, key: Hashable, place: int
+        self, sessions: Sessions, session: ProcessSession, key: Hashable, place: int
     ) -> Iterator[Requirement]:
         self._observe(sessions, session, place)
         for prefix in self._prefixes[id(session)].values():
@@ -120,7 +125,7 @@ class SeenSessions:
                     because = [access.operation, seen, prefix.read]
                     yield Requirement(access.version, prefix.other, access.place, because)
 
-    def _observe(self, sessions: Sessions, session: Session, place: int) -> None:
+    def _observe(self, sessions: Sessions, session: ProcessSession, place: int) -> None:
         prefixes = self._prefixes[id(session)]
         for _, access in session.accesses[self._observed_until.get(id(session), 0) : place]:
             if access.version is None or access.writes:

@@ -61,7 +61,7 @@ def _written(access: Access) -> Moment:
 
 
 @dataclass(slots=True)
-class Session:
+class ProcessSession:
     """The accesses of one process, in session order and by key."""
 
     accesses: list[tuple[Hashable, Access]] = field(default_factory=list)
@@ -102,8 +102,8 @@ class Sessions:
     def __init__(self, history: History) -> None:
         operations = [operation for operation in history if _is_access(operation)]
         writers = _writers(operations)
-        self.by_process: dict[int, Session] = defaultdict(Session)
-        self.place: dict[int, tuple[Session, int]] = {}
+        self.by_process: dict[int, ProcessSession] = defaultdict(ProcessSession)
+        self.place: dict[int, tuple[ProcessSession, int]] = {}
         """The session and position of each write, by operation index."""
         for operation in sorted(operations, key=invocation):
             self._enter(operation, writers)

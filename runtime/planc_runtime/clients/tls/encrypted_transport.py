@@ -10,7 +10,7 @@ import asyncio
 import ssl
 from typing import Any
 
-from planc_runtime.clients.epoll_transport import StreamProtocol, connect
+from planc_runtime.clients.tcp.epoll_transport import StreamProtocol, connect
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.clients.tls.errors import (
     ClosedAfterHandshake,

@@ -1,7 +1,8 @@
 """The decision which runs a scenario gets, and how they combine into its verdict.
 
 A decision is a generator without I/O. It yields the settings of the next run, receives that run as
-an `Attempt`, and returns the `Outcome`. The loop in `run.py` executes the runs and moves the files.
+an `Attempt`, and returns the `ScenarioOutcome`. The loop in `run.py` executes the runs and moves
+the files.
 
 A run is repeated only because of something that was observed in it, such as requests that the
 service turned away, and never in the hope of a better verdict.
@@ -31,7 +32,7 @@ class Attempt(FinishedRun):
 
 
 @dataclass(frozen=True, slots=True)
-class Outcome:
+class ScenarioOutcome:
     """The result of a scenario, and the runs whose files remain."""
 
     summary: ScenarioSummary

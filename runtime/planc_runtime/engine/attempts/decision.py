@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from planc_runtime.backends.catalog import traits_of
-from planc_runtime.engine.attempts import Attempt, Decision, Outcome
+from planc_runtime.engine.attempts import Attempt, Decision, ScenarioOutcome
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.seed_choice import has_earlier_seed
 from planc_runtime.engine.strategy import OnlyRun
@@ -13,7 +13,7 @@ from planc_runtime.engine.summary.early_endings import record_failed_clean_up
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED, is_judged
-from planc_runtime.session_request import ANY_CHECK
+from planc_runtime.session.request import ANY_CHECK
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run, runs_for
 
@@ -25,7 +25,9 @@ _WITH_PLAIN_CALLS = (
 # The other modules of this package are imported late, because most scenarios need none of them.
 
 
-def decide(config: ScenarioConfig, *, repeat: int = 0, repeats: int = 1) -> Decision[Outcome]:
+def decide(
+    config: ScenarioConfig, *, repeat: int = 0, repeats: int = 1
+) -> Decision[ScenarioOutcome]:
     """Decide on all runs of one test, which is number `repeat` of the `repeats` of its scenario."""
     options = config.options
     may_move_on = options.strategy.tries_further_seeds and options.hold_fd is None
@@ -51,7 +53,7 @@ def is_foreseen(run: ScenarioConfig, config: ScenarioConfig) -> bool:
     return replace(run, has_failed_before=False, earlier_outages=frozenset()) == config
 
 
-def _with_one_seed(config: ScenarioConfig) -> Decision[Outcome]:
+def _with_one_seed(config: ScenarioConfig) -> Decision[ScenarioOutcome]:
     if config.strategy.tries_neighbouring_steps:
         from planc_runtime.engine.attempts.neighbouring_steps import with_neighbouring_steps
 
@@ -59,7 +61,7 @@ def _with_one_seed(config: ScenarioConfig) -> Decision[Outcome]:
     return _with_fixed_faults(config)
 
 
-def _with_fixed_faults(config: ScenarioConfig) -> Decision[Outcome]:
+def _with_fixed_faults(config: ScenarioConfig) -> Decision[ScenarioOutcome]:
     outcome = yield from _stress_and_declared(config)
     if any(each.notes.needs_plain_calls for each in outcome.runs):
         config = replace(config, repairs_view=False)
@@ -79,25 +81,25 @@ def _with_fixed_faults(config: ScenarioConfig) -> Decision[Outcome]:
     return outcome
 
 
-def _stress_and_declared(config: ScenarioConfig) -> Decision[Outcome]:
+def _stress_and_declared(config: ScenarioConfig) -> Decision[ScenarioOutcome]:
     declaration, only_run = config.declaration, config.strategy.only_run
     runs = runs_for(declaration.facts, stress=declaration.stress is not False)
     run = runs[-1] if only_run is OnlyRun.LAST else runs[0]
     first = yield replace(config, run=run, may_defer=run is Run.STRESS and _may_defer(config))
     if first.summary.run is not Run.STRESS or only_run or _would_end_alike(first, config):
-        return Outcome.of(first)
+        return ScenarioOutcome.of(first)
     if first.notes.needs_declared_load and first.summary.verdict is ScenarioVerdict.INCONCLUSIVE:
-        return Outcome.of((yield first.with_failures(config)))
+        return ScenarioOutcome.of((yield first.with_failures(config)))
     if _may_be_overloaded(first):
         from planc_runtime.engine.attempts.repetitions import with_pairs
 
         first = yield from with_pairs(first, config)
     if not (first.has_verdict and _leaves_checks_open(first, runs, config)):
-        return Outcome.of(first)
+        return ScenarioOutcome.of(first)
     return (yield from _declared_after(first, config))
 
 
-def _declared_after(stress: Attempt, config: ScenarioConfig) -> Decision[Outcome]:
+def _declared_after(stress: Attempt, config: ScenarioConfig) -> Decision[ScenarioOutcome]:
     from planc_runtime.engine.attempts import repetitions
     from planc_runtime.engine.summary.joint_summary import join
 
@@ -115,7 +117,7 @@ def _declared_after(stress: Attempt, config: ScenarioConfig) -> Decision[Outcome
         stress = yield from repetitions.with_patience(stress, patient)
         summary = join(stress, declared)
     deciding, other = (stress, declared) if summary.run is Run.STRESS else (declared, stress)
-    return Outcome(summary, deciding, other, discarded)
+    return ScenarioOutcome(summary, deciding, other, discarded)
 
 
 def _may_defer(config: ScenarioConfig) -> bool:

@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace
 
-from planc_runtime.engine.attempts import Decision, Outcome
+from planc_runtime.engine.attempts import Decision, ScenarioOutcome
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import JUDGED
@@ -23,10 +23,10 @@ _WITHOUT_BUG = (ScenarioVerdict.PASSED, ScenarioVerdict.INCONCLUSIVE, ScenarioVe
 
 def with_further_seeds(
     config: ScenarioConfig,
-    with_one_seed: Callable[[ScenarioConfig], Decision[Outcome]],
+    with_one_seed: Callable[[ScenarioConfig], Decision[ScenarioOutcome]],
     repeat: int,
     repeats: int,
-) -> Decision[Outcome]:
+) -> Decision[ScenarioOutcome]:
     """Return the first outcome that ends the search, or else that of the test's own seed.
 
     Repetitions have the following seeds already, so only the last one goes on.

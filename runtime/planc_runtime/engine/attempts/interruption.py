@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from planc_runtime.engine.attempts import Attempt, Outcome
+from planc_runtime.engine.attempts import Attempt, ScenarioOutcome
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_runtime.results.verdict_rule import Ending, set_verdict
 from planc_vocabulary.phrases import plural
@@ -11,11 +11,11 @@ from planc_vocabulary.scenario_runs import Run
 _UNFINISHED = "the scenario was interrupted before all of its runs had ended"
 
 
-def after_interrupt(attempts: Sequence[Attempt]) -> Outcome:
+def after_interrupt(attempts: Sequence[Attempt]) -> ScenarioOutcome:
     """Return the first failure that no further run would overrule, or else an interrupted run."""
     if failed := next((each for each in attempts if _has_failed_for_good(each, attempts[0])), None):
-        return Outcome.of(failed).amended(remarks=[*failed.summary.remarks, _UNFINISHED])
-    outcome = Outcome.of(attempts[-1]).amended()
+        return ScenarioOutcome.of(failed).amended(remarks=[*failed.summary.remarks, _UNFINISHED])
+    outcome = ScenarioOutcome.of(attempts[-1]).amended()
     if outcome.summary.verdict is not ScenarioVerdict.INTERRUPTED:
         count = outcome.summary.failure_count
         found = f", after it had found {plural(count, 'failure')}" if count else ""

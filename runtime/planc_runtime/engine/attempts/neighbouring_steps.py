@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from planc_runtime.engine.attempts import Decision, Outcome
+from planc_runtime.engine.attempts import Decision, ScenarioOutcome
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.faults.trigger_fallback import TriggerFallback
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
@@ -20,8 +20,8 @@ _PASSED, _INCONCLUSIVE = ScenarioVerdict.PASSED, ScenarioVerdict.INCONCLUSIVE
 
 
 def with_neighbouring_steps(
-    config: ScenarioConfig, with_fixed_faults: Callable[[ScenarioConfig], Decision[Outcome]]
-) -> Decision[Outcome]:
+    config: ScenarioConfig, with_fixed_faults: Callable[[ScenarioConfig], Decision[ScenarioOutcome]]
+) -> Decision[ScenarioOutcome]:
     first = TriggerFallback()
     as_written = yield from with_fixed_faults(replace(config, fallback=first))
     if not (_lacks_fault(as_written.summary) and (missed := first.misses.values())):
@@ -61,7 +61,9 @@ def _lacks_fault(summary: ScenarioSummary) -> bool:
     return is_open and any(each.kind is ResultKind.FAULT_NOT_APPLIED for each in summary.reasons)
 
 
-def _without_failure(as_written: Outcome, moved: list[Outcome], *, has_omitted: bool) -> Outcome:
+def _without_failure(
+    as_written: ScenarioOutcome, moved: list[ScenarioOutcome], *, has_omitted: bool
+) -> ScenarioOutcome:
     """Return the outcome that decides if the fault has broken nothing at any step."""
     passed = [each for each in moved if each.summary.verdict is _PASSED]
     unsuited = [each for each in moved if _is_only_without_effect(each.summary)]

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace
 
-from planc_runtime.engine.attempts import Attempt, Decision, Outcome
+from planc_runtime.engine.attempts import Attempt, Decision, ScenarioOutcome
 from planc_runtime.engine.record.recovery import IS_REFUSAL
 from planc_runtime.engine.scenario_config import RefusedLoad, ScenarioConfig
 from planc_runtime.history.verdict import Result
@@ -76,8 +76,10 @@ def with_patience(stress: Attempt, config: ScenarioConfig) -> Decision[Attempt]:
 
 
 def without_usual_refusals(
-    outcome: Outcome, config: ScenarioConfig, rerun: Callable[[ScenarioConfig], Decision[Outcome]]
-) -> Decision[Outcome]:
+    outcome: ScenarioOutcome,
+    config: ScenarioConfig,
+    rerun: Callable[[ScenarioConfig], Decision[ScenarioOutcome]],
+) -> Decision[ScenarioOutcome]:
     """Repeat a scenario that has failed only by refusals which its load causes without faults."""
     while loads := _failing_refusals(outcome, config):
         # A held cluster needs this very run, and a running system keeps its damage.
@@ -97,7 +99,7 @@ def without_usual_refusals(
     return outcome
 
 
-def _failing_refusals(outcome: Outcome, config: ScenarioConfig) -> list[RefusedLoad]:
+def _failing_refusals(outcome: ScenarioOutcome, config: ScenarioConfig) -> list[RefusedLoad]:
     """Return the new refusals of a scenario that has failed by nothing else."""
     summary = outcome.summary
     failures = [each for each in summary.expectations if each.result is Result.FAILED]

@@ -8,14 +8,14 @@ from contextvars import ContextVar
 from dataclasses import dataclass, replace
 
 from planc_runtime.clients import spec as clients
-from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.engine.nodes.template_rendering import number, render_headers
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.plan.values.scope import Scope
+from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
 
-_Builder = Callable[[clients.Scope], clients.Request]
+_Builder = Callable[[clients.Scope], clients.BuiltRequest]
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,7 +40,7 @@ class CallClauses:
         return replace(operation, build=self._builder(operation.build), template=None)
 
     def _builder(self, build: _Builder) -> _Builder:
-        def with_headers(names: clients.Scope) -> clients.Request:
+        def with_headers(names: clients.Scope) -> clients.BuiltRequest:
             request = build(names)
             assert isinstance(request, HttpRequest)
             return replace(request, headers=self._replacing(request.headers))

@@ -10,9 +10,9 @@ from planc_runtime.engine.nodes.topology import TESTER, Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import describe, value_of
-from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.expressions.expr import describe, value_of
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.nodeset import NodeSet
 from planc_vocabulary.host_name_pattern import HOST_HELP, HOST_NAME
 
 

@@ -16,13 +16,13 @@ from planc_runtime.engine.monitor.condition_sampler import is_plain
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.call_conditions import CallCondition
-from planc_runtime.plan.compound_expr import Both, Either
-from planc_runtime.plan.entities import Cluster
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import Expr, NamedValue, Probe, value_of
-from planc_runtime.plan.node_targets import AsNodes, NodeGroup, OneNode, nodes_in
+from planc_runtime.plan.declarations.entities import Cluster
+from planc_runtime.plan.expressions.call_conditions import CallCondition
+from planc_runtime.plan.expressions.compound_expr import Both, Either
+from planc_runtime.plan.expressions.expr import Expr, NamedValue, Probe, value_of
+from planc_runtime.plan.expressions.node_targets import AsNodes, NodeGroup, OneNode, nodes_in
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.plan.values.evaluation_errors import Missing
 
 
 @dataclass(frozen=True, slots=True)

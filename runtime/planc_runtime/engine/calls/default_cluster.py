@@ -9,8 +9,8 @@ from planc_runtime.engine.clients.factory import program_of, served_by
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.plan.entities import Client, Workload
-from planc_runtime.plan.library_loader import declared
+from planc_runtime.plan.declarations.entities import Client, Workload
+from planc_runtime.plan.modules.library_loader import declared
 
 
 class DefaultCluster:

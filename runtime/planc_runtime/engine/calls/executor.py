@@ -20,15 +20,15 @@ from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.errors import NoResponse as NoAnswer
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.exchange_text import content_of, exchange_of
-from planc_runtime.clients.flow_steps import flow_steps
-from planc_runtime.clients.http_cookies import CookieJar
-from planc_runtime.clients.http_encoder import InvalidRequest
-from planc_runtime.clients.http_step_client import send
+from planc_runtime.clients.flows.flow_steps import flow_steps
+from planc_runtime.clients.http.cookies import CookieJar
+from planc_runtime.clients.http.encoder import InvalidRequest
+from planc_runtime.clients.http.step_client import send
 from planc_runtime.clients.request_text import step_exchange
-from planc_runtime.clients.routing import MISDIRECTED
+from planc_runtime.clients.routing.router import MISDIRECTED
 from planc_runtime.clients.spec import Command, OperationSpec
 from planc_runtime.clients.status_classes import class_of_status
-from planc_runtime.clients.tcp_connection import host_port
+from planc_runtime.clients.tcp.connection import host_port
 from planc_runtime.clients.tls.errors import failure_text
 from planc_runtime.engine.calls.call_clauses import CLAUSES
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
@@ -56,15 +56,15 @@ from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.exchange import Quote, RequestFailed
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import BUSY_STATUSES, ReplyClass
-from planc_runtime.plan.cell_texts import with_argument_texts
-from planc_runtime.plan.entities import Client, Schedule
-from planc_runtime.plan.excerpts import excerpt
-from planc_runtime.plan.expectations import settled
-from planc_runtime.plan.expr import cell_texts_of, evaluate
-from planc_runtime.plan.flows import Flow
+from planc_runtime.plan.declarations.entities import Client, Schedule
+from planc_runtime.plan.declarations.flows import Flow
+from planc_runtime.plan.declarations.requests import NOTHING, Http
+from planc_runtime.plan.expressions.expr import cell_texts_of, evaluate
+from planc_runtime.plan.expressions.url_encoding import as_url_template
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.requests import NOTHING, Http
-from planc_runtime.plan.url_encoding import as_url_template
+from planc_runtime.plan.statements.expectations import settled
+from planc_runtime.plan.values.cell_texts import with_argument_texts
+from planc_runtime.plan.values.excerpts import excerpt
 from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.rolled_back import FLUSH

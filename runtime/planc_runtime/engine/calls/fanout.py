@@ -13,13 +13,19 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, check_counts
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.compound_expr import Text
-from planc_runtime.plan.evaluation_errors import Missing, WrongItems
-from planc_runtime.plan.expr import NamedValue, cell_texts_of, describe, evaluate, value_of
-from planc_runtime.plan.node_targets import nodes_in, with_port
-from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.plan.written_cells import with_texts
+from planc_runtime.plan.expressions.compound_expr import Text
+from planc_runtime.plan.expressions.expr import (
+    NamedValue,
+    cell_texts_of,
+    describe,
+    evaluate,
+    value_of,
+)
+from planc_runtime.plan.expressions.node_targets import nodes_in, with_port
+from planc_runtime.plan.expressions.written_cells import with_texts
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems
+from planc_runtime.plan.values.nodeset import Each, NodeSet
 from planc_vocabulary.port_selection import having_port
 
 

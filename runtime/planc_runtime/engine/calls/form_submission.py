@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.entities import Operation
-from planc_runtime.plan.requests import Http
+from planc_runtime.plan.declarations.entities import Operation
+from planc_runtime.plan.declarations.requests import Http
 
 _WRITING_METHODS = ("POST", "PUT", "PATCH", "DELETE")
 

@@ -17,10 +17,10 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import LATE, ReplyClass
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.call_conditions import CallOutcome
-from planc_runtime.plan.requests import NOTHING
-from planc_runtime.plan.value_formatting import show
+from planc_runtime.plan.declarations.requests import NOTHING
+from planc_runtime.plan.expressions.call_conditions import CallOutcome
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.plan.values.value_formatting import show
 
 _SYNTAX_HELP = "a syntax error is not a rejection: fix the query, or expect the error with `has`"
 
@@ -60,7 +60,7 @@ async def ending_of(
                 if why := why_unsent(first, reply, faults):
                     return replace(outcome_of_reply(reply), unsent=why)
                 if first.over == "sql":
-                    from planc_runtime.clients.sql import is_syntax_error
+                    from planc_runtime.clients.sql.transport import is_syntax_error
 
                     if is_syntax_error(reply):
                         return replace(

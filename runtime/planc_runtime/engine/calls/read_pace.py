@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from planc_runtime.engine.calls.source_reader import SourceReader, is_throttled
 from planc_runtime.engine.task_groups import run_concurrently
-from planc_runtime.plan.actions import Step
+from planc_runtime.plan.statements.actions import Step
 
 Results = dict[str, Any]
 """The value of one call on each node."""

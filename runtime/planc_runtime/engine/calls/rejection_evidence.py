@@ -19,7 +19,7 @@ from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFau
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.entities import Client, Forwarding, MockReply
+from planc_runtime.plan.declarations.entities import Client, Forwarding, MockReply
 from planc_vocabulary.faults import HEALING_FAULTS
 
 _GRPC_SERVER_ERRORS = ("UNKNOWN", "INTERNAL", "UNAVAILABLE", "DATA_LOSS", "DEADLINE_EXCEEDED")

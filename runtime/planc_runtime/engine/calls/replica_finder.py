@@ -11,11 +11,11 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import NamedValue
-from planc_runtime.plan.node_targets import nodes_in
-from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.expressions.expr import NamedValue
+from planc_runtime.plan.expressions.node_targets import nodes_in
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.nodeset import NodeSet
 
 
 @dataclass(frozen=True, slots=True)

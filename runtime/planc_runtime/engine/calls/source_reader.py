@@ -8,18 +8,18 @@ from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from planc_runtime.clients.exchange_text import error_text
-from planc_runtime.clients.routing import MISDIRECTED
+from planc_runtime.clients.routing.router import MISDIRECTED
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import THROTTLED_STATUSES, ReplyClass
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.compound_expr import deep_value
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import describe
-from planc_runtime.plan.requests import NOTHING
-from planc_runtime.plan.undecodable_body import Undecodable
+from planc_runtime.plan.declarations.requests import NOTHING
+from planc_runtime.plan.expressions.compound_expr import deep_value
+from planc_runtime.plan.expressions.expr import describe
+from planc_runtime.plan.expressions.undecodable_body import Undecodable
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_vocabulary.additions import Added
 from planc_vocabulary.protocols import get_protocol
 

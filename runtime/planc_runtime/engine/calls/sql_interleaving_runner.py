@@ -9,15 +9,15 @@ from typing import Any
 from planc_runtime.clients.connect import transport_class
 from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.spec import ClientSpec, Endpoint, Statement
-from planc_runtime.clients.sql import SqlTransport
-from planc_runtime.clients.sql_driver import Rows, SqlError
-from planc_runtime.clients.sql_interleaving_executor import Sessions, SessionStep
+from planc_runtime.clients.sql.driver import Rows, SqlError
+from planc_runtime.clients.sql.interleaving_executor import Sessions, SessionStep
+from planc_runtime.clients.sql.transport import SqlTransport
 from planc_runtime.engine.clients.factory import statement
 from planc_runtime.engine.nodes.template_rendering import plain, render_template
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.plan.entities import Interleaving, Schedule
+from planc_runtime.plan.declarations.entities import Interleaving, Schedule
 
 BLOCK_TIMEOUTS = (0.1, 0.4, 1.6)
 """Seconds after which a step is assumed to be blocked by another session.

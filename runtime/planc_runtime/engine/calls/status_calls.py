@@ -14,10 +14,10 @@ from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import OBSERVER
 from planc_runtime.interfaces.client import Connection, Reply
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.entities import Client
-from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.expressions.expr import value_of
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.plan.values.scope import Scope
 
 _Key = tuple[ClusterNode, Client]
 

@@ -12,8 +12,8 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, resolve_nodes
-from planc_runtime.plan.call_conditions import CallCondition
-from planc_runtime.plan.evaluation_errors import Missing, WrongItems
+from planc_runtime.plan.expressions.call_conditions import CallCondition
+from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems
 
 if TYPE_CHECKING:
     from planc_runtime.engine.calls.wait_failover import WaitFailover

@@ -10,7 +10,7 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import LATE, ReplyClass
-from planc_runtime.plan.entities import Client
+from planc_runtime.plan.declarations.entities import Client
 
 NOT_FOUND = 127
 """The exit status by which shells and container engines report a missing program."""

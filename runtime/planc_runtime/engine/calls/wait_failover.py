@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from planc_runtime.clients.routing import MISDIRECTED
+from planc_runtime.clients.routing.router import MISDIRECTED
 from planc_runtime.engine.clients.sent_operations import is_read
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.reply_class import BUSY_STATUSES, UNANSWERED, ReplyClass
-from planc_runtime.plan.call_conditions import CallCondition
-from planc_runtime.plan.entities import Client
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.expressions.call_conditions import CallCondition
 from planc_vocabulary.operation_verbs import PUBLISHING_VERBS, VERBS
 
 _NOT_SERVING = MISDIRECTED | {*BUSY_STATUSES}

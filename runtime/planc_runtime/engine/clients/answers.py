@@ -6,7 +6,7 @@ from enum import Enum, auto
 
 from planc_runtime.engine.clients.sent_operations import is_read, only_reads
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
-from planc_runtime.plan.entities import Client
+from planc_runtime.plan.declarations.entities import Client
 from planc_vocabulary.operation_verbs import VERBS
 
 _ERRORS = frozenset(

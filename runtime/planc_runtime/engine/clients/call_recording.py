@@ -19,8 +19,8 @@ from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.client import Reply
-from planc_runtime.plan.entities import Client, Workload
-from planc_runtime.plan.library_loader import declared
+from planc_runtime.plan.declarations.entities import Client, Workload
+from planc_runtime.plan.modules.library_loader import declared
 from planc_runtime.workloads.operation_generator import explicit_meaning
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.scenario_facts import Feature
@@ -91,7 +91,7 @@ async def record_call(
     ):
         return await call
     if client.over == "redis":
-        from planc_runtime.clients.redis_protocol import text_of
+        from planc_runtime.clients.redis.protocol import text_of
 
         # Bytes are recorded in the form in which a read returns them, so that they compare equal.
         args = [text_of(each) if isinstance(each, bytes) else each for each in args]

@@ -7,13 +7,13 @@ from dataclasses import replace
 from typing import Any
 
 from planc_runtime.clients import spec as clients
-from planc_runtime.clients.http_redirects import is_unsafe
-from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.http.redirects import is_unsafe
+from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.engine.nodes.template_rendering import render_headers
-from planc_runtime.plan.builtin_functions import reads_cookie
-from planc_runtime.plan.entities import Client
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.functions.builtin_functions import reads_cookie
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.scope import Scope
 
 
 def with_cookie_headers(
@@ -26,9 +26,9 @@ def with_cookie_headers(
 
 
 def _builder(
-    build: Callable[[clients.Scope], clients.Request], varying: Mapping[Any, Any], scope: Scope
-) -> Callable[[clients.Scope], clients.Request]:
-    def with_headers(names: clients.Scope) -> clients.Request:
+    build: Callable[[clients.Scope], clients.BuiltRequest], varying: Mapping[Any, Any], scope: Scope
+) -> Callable[[clients.Scope], clients.BuiltRequest]:
+    def with_headers(names: clients.Scope) -> clients.BuiltRequest:
         request = build(names)
         headers: dict[str, str] = {}
         assert isinstance(request, HttpRequest)

@@ -10,12 +10,12 @@ from planc_runtime.clients.spec import DialogueSpec, Send, Wait
 from planc_runtime.engine.nodes.template_rendering import plain, render_template
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.exact_json import json_text
-from planc_runtime.plan.compiled_expr import compile_expr
-from planc_runtime.plan.dialogues import DialogueStep
-from planc_runtime.plan.entities import Operation
-from planc_runtime.plan.expr import Expr, Var, describe, subexpressions
-from planc_runtime.plan.requests import NOTHING
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.dialogues import DialogueStep
+from planc_runtime.plan.declarations.entities import Operation
+from planc_runtime.plan.declarations.requests import NOTHING
+from planc_runtime.plan.expressions.compiled_expr import compile_expr
+from planc_runtime.plan.expressions.expr import Expr, Var, describe, subexpressions
+from planc_runtime.plan.values.scope import Scope
 
 
 def bound_dialogue(operation: Operation, scope: Scope) -> DialogueSpec:

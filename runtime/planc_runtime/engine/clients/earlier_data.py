@@ -15,7 +15,7 @@ from typing import Any
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.entities import Client
+from planc_runtime.plan.declarations.entities import Client
 from planc_vocabulary.additions import Added
 
 _COUNTING = frozenset({"increment", "decrement"})

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc_host.bundled_libraries import BUNDLED_FOLDER, STALE_REPLICAS, STAND_INS
 from planc_runtime.clients import spec as clients
-from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.clients.request_text import built_text, credentials_among
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.prepared_requests import (
@@ -36,14 +36,9 @@ from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.http_not_found import can_be_absent
 from planc_runtime.interfaces.node import command_of, environment_of
-from planc_runtime.plan.builtin_functions import reads_cookie, uses_tls
-from planc_runtime.plan.compiled_expr import compile_expr, compile_unguarded
-from planc_runtime.plan.compound_expr import Text
-from planc_runtime.plan.entities import Client, Operation, Service, Token
-from planc_runtime.plan.excerpts import excerpt
-from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.flows import Flow
-from planc_runtime.plan.requests import (
+from planc_runtime.plan.declarations.entities import Client, Operation, Service, Token
+from planc_runtime.plan.declarations.flows import Flow
+from planc_runtime.plan.declarations.requests import (
     NOTHING,
     Command,
     Http,
@@ -55,17 +50,22 @@ from planc_runtime.plan.requests import (
     Request,
     Transaction,
 )
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.status_code_extraction import statuses_in
-from planc_runtime.plan.written_cells import inserted_value
+from planc_runtime.plan.expressions.compiled_expr import compile_expr, compile_unguarded
+from planc_runtime.plan.expressions.compound_expr import Text
+from planc_runtime.plan.expressions.expr import value_of
+from planc_runtime.plan.expressions.status_code_extraction import statuses_in
+from planc_runtime.plan.expressions.written_cells import inserted_value
+from planc_runtime.plan.functions.builtin_functions import reads_cookie, uses_tls
+from planc_runtime.plan.values.excerpts import excerpt
+from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.port_selection import declares, having_port, port_number
-lazy from planc_runtime.clients.shared_login import SharedLogin
-lazy from planc_runtime.clients.shared_login_transport import LoginUse
+lazy from planc_runtime.clients.login.shared_login import SharedLogin
+lazy from planc_runtime.clients.login.shared_login_transport import LoginUse
 lazy from planc_runtime.engine.clients.sent_operations import is_read
 
 if TYPE_CHECKING:
-    from planc_runtime.clients.hang_ups import HangUps
-    from planc_runtime.clients.http_auth import Login
+    from planc_runtime.clients.login.http_auth import Login
+    from planc_runtime.clients.routing.hang_ups import HangUps
     from planc_runtime.engine.clients.earlier_data import EarlierData
 
 _REFUSAL_WAIT = 0.25
@@ -170,7 +170,7 @@ class ClientFactory:
     def _hang_ups_of(self, client: Client) -> HangUps | None:
         if "hang_up" not in self.config.declaration.facts.faults:
             return None
-        from planc_runtime.clients.hang_ups import HangUps
+        from planc_runtime.clients.routing.hang_ups import HangUps
 
         rng = partial(self.context.rng, "hang up", client.name)
         found = self._hang_ups.setdefault(client, HangUps(self.topology.hang_up_switches, rng))
@@ -187,18 +187,18 @@ class ClientFactory:
 
             return program_transport(client, self.context.scope(), self.config, self.topology.world)
         if client.token is not None and client.token.once:
-            from planc_runtime.clients.shared_login_transport import SharedLoginTransport
+            from planc_runtime.clients.login.shared_login_transport import SharedLoginTransport
 
             return partial(SharedLoginTransport, use=self._shared_login(client, client.token, host))
         if client.token is not None:
-            from planc_runtime.clients.http_auth import TokenAuthTransport
+            from planc_runtime.clients.login.http_auth import TokenAuthTransport
 
             return partial(TokenAuthTransport, login=self._login(client, host))
         served = (
             node for nodes in self.topology.clusters.values() for node in served_by(client, nodes)
         )
         if client.over == "redis" and any(_enables_redis_cluster(node.service) for node in served):
-            from planc_runtime.clients.redis import RedisTransport
+            from planc_runtime.clients.redis.transport import RedisTransport
 
             return partial(RedisTransport, cluster=True)
         return None
@@ -242,7 +242,7 @@ class ClientFactory:
 
     def _login(self, client: Client, host: str | None) -> Login:
         """Bind the call that obtains a client's token."""
-        from planc_runtime.clients.http_auth import Login
+        from planc_runtime.clients.login.http_auth import Login
 
         token, scope = client.token, self.context.scope()
         assert token is not None
@@ -385,12 +385,12 @@ def _compiled(expression: Any, scope: Scope) -> Callable[[clients.Scope], Any] |
     return None if expression is None else compile_expr(expression, scope.view)[0]
 
 
-def _builder(action: Request, scope: Scope) -> Callable[[clients.Scope], clients.Request]:
+def _builder(action: Request, scope: Scope) -> Callable[[clients.Scope], clients.BuiltRequest]:
     if isinstance(action, ProtocolRequest):
         return protocol_request_builder(action, scope)
     until = _compiled(action.until, scope) if isinstance(action, Line) else None
 
-    def build(names: clients.Scope) -> clients.Request:
+    def build(names: clients.Scope) -> clients.BuiltRequest:
         inner = Scope(names, scope.view)
         match action:
             case Http():

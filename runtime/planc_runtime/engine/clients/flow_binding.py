@@ -10,8 +10,8 @@ from random import Random
 from typing import Any
 
 from planc_runtime.clients import spec as clients
-from planc_runtime.clients.flow_results import ResultUse
-from planc_runtime.clients.flow_steps import READ_ONLY
+from planc_runtime.clients.flows.flow_results import ResultUse
+from planc_runtime.clients.flows.flow_steps import READ_ONLY
 from planc_runtime.clients.spec import (
     BoundStep,
     CallStep,
@@ -30,12 +30,8 @@ from planc_runtime.clients.spec import (
 )
 from planc_runtime.engine.clients.flow_remainder import checkpoints_of
 from planc_runtime.faults.target_resolver import drawn
-from planc_runtime.plan.cell_texts import CELL_TEXTS, with_argument_texts
-from planc_runtime.plan.compiled_expr import compile_expr
-from planc_runtime.plan.entities import Client
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import Expr, Var, cell_texts_of, describe, subexpressions, value_of
-from planc_runtime.plan.flows import (
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.declarations.flows import (
     POLL_INTERVAL,
     Flow,
     FlowCall,
@@ -51,11 +47,22 @@ from planc_runtime.plan.flows import (
     FlowWhen,
     FlowWithin,
 )
-from planc_runtime.plan.loop_items import loop_items
-from planc_runtime.plan.ranges import Range
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.status_code_extraction import awaited_statuses
-from planc_runtime.plan.truth import is_true
+from planc_runtime.plan.expressions.compiled_expr import compile_expr
+from planc_runtime.plan.expressions.expr import (
+    Expr,
+    Var,
+    cell_texts_of,
+    describe,
+    subexpressions,
+    value_of,
+)
+from planc_runtime.plan.expressions.loop_items import loop_items
+from planc_runtime.plan.expressions.status_code_extraction import awaited_statuses
+from planc_runtime.plan.expressions.truth import is_true
+from planc_runtime.plan.values.cell_texts import CELL_TEXTS, with_argument_texts
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.ranges import Range
+from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.protocols import get_protocol
 
 
@@ -227,7 +234,7 @@ def _violation(condition: Any, scope: Scope) -> Callable[[clients.Scope], str | 
             return missing.message
         if not isinstance(condition, Expr):
             return "false"
-        from planc_runtime.plan.value_diff import evidence_lines
+        from planc_runtime.plan.expressions.value_diff import evidence_lines
 
         return ", ".join(evidence_lines(condition, Scope(names, scope.view)))
 

@@ -10,7 +10,7 @@ from itertools import takewhile
 from typing import Any
 
 from planc_runtime.checkers.operation_formatting import value_text
-from planc_runtime.clients.flow_steps import FlowRun
+from planc_runtime.clients.flows.flow_steps import FlowRun
 from planc_runtime.clients.outcome import ACCEPTED
 from planc_runtime.clients.spec import CallStep, ClientSpec, FlowSpec
 from planc_runtime.engine.clients.sent_operations import is_read, is_unauthorized
@@ -25,8 +25,8 @@ from planc_runtime.history.operation_kinds import (
 )
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
-from planc_runtime.plan.entities import Client, Workload
-from planc_runtime.plan.flows import Flow, FlowCall, FlowExpect, FlowStep, FlowUntil
+from planc_runtime.plan.declarations.entities import Client, Workload
+from planc_runtime.plan.declarations.flows import Flow, FlowCall, FlowExpect, FlowStep, FlowUntil
 from planc_vocabulary.operation_verbs import VERBS
 
 

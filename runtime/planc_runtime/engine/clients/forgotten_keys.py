@@ -22,8 +22,8 @@ from planc_runtime.history.operation_kinds import FORGOTTEN, INTERNAL, verb_of
 from planc_runtime.history.verdict import FaultWindow
 from planc_runtime.history.windows import CONVERGENCE, SINGLE_NODE
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.entities import Client
-from planc_runtime.plan.flows import Flow
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.declarations.flows import Flow
 from planc_vocabulary.operation_semantics import VALUES
 from planc_vocabulary.operation_verbs import VERBS
 

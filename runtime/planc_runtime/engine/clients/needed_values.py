@@ -9,12 +9,12 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from planc_runtime.clients.flow_steps import READ_ONLY
-from planc_runtime.plan.compound_expr import OrNone, Text
-from planc_runtime.plan.entities import Client, Operation
-from planc_runtime.plan.expr import Expr, Field, Var, subexpressions
-from planc_runtime.plan.flows import Flow, FlowCall, FlowLet
-from planc_runtime.plan.requests import Http
+from planc_runtime.clients.flows.flow_steps import READ_ONLY
+from planc_runtime.plan.declarations.entities import Client, Operation
+from planc_runtime.plan.declarations.flows import Flow, FlowCall, FlowLet
+from planc_runtime.plan.declarations.requests import Http
+from planc_runtime.plan.expressions.compound_expr import OrNone, Text
+from planc_runtime.plan.expressions.expr import Expr, Field, Var, subexpressions
 
 
 def needed_as_text(client: Client, flow: Flow, step: FlowCall) -> list[Expr]:

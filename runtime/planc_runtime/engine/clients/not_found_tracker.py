@@ -19,7 +19,7 @@ from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.entities import Client
+from planc_runtime.plan.declarations.entities import Client
 from planc_vocabulary.operation_verbs import PERSISTENT_VERBS
 
 

@@ -7,14 +7,19 @@ from collections.abc import Callable
 from typing import Any
 
 from planc_runtime.clients import spec
-from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.clients.spec import Arguments, HttpTemplate
 from planc_runtime.engine.nodes.template_rendering import render_template
-from planc_runtime.plan.compiled_expr import ExprCompiler, Names, NotCompilable, compile_expr
-from planc_runtime.plan.compound_expr import Text, deep_value
-from planc_runtime.plan.expr import Expr
-from planc_runtime.plan.requests import NOTHING, Http, ProtocolRequest, Redis
-from planc_runtime.plan.scope import Scope, SystemView
+from planc_runtime.plan.declarations.requests import NOTHING, Http, ProtocolRequest, Redis
+from planc_runtime.plan.expressions.compiled_expr import (
+    ExprCompiler,
+    Names,
+    NotCompilable,
+    compile_expr,
+)
+from planc_runtime.plan.expressions.compound_expr import Text, deep_value
+from planc_runtime.plan.expressions.expr import Expr
+from planc_runtime.plan.values.scope import Scope, SystemView
 
 _PLAIN_VALUE = re.compile(r"[-._~0-9A-Za-z]*")
 _PLAIN_LITERAL = re.compile(r"[-._~0-9A-Za-z/?&=:,]*")
@@ -94,7 +99,7 @@ def redis_encoder(
     action: Redis, parameters: tuple[str, ...]
 ) -> Callable[[Arguments], bytes] | None:
     """Return an encoder for a Redis command, or None if its expressions cannot be compiled."""
-    from planc_runtime.clients.redis_protocol import bulk_string
+    from planc_runtime.clients.redis.protocol import bulk_string
 
     pieces: list[bytes | Callable[[Arguments], Any]] = [b"*%d\r\n" % len(action.words)]
     compiler = ExprCompiler.of_arguments(parameters)

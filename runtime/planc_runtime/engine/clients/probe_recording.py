@@ -28,7 +28,7 @@ from planc_runtime.history.operation_kinds import (
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.client import Connection, Reply, RunsFlows
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.flows import Flow
+from planc_runtime.plan.declarations.flows import Flow
 from planc_runtime.workloads.operation_generator import explicit_meaning
 from planc_vocabulary.additions import Added
 from planc_vocabulary.cluster_tag import ClusterTag

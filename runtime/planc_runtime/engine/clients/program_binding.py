@@ -9,15 +9,15 @@ from functools import partial
 from planc_host.platform_support import ON_LOCAL
 from planc_runtime.backend_support.launch import command_coverage
 from planc_runtime.backends.catalog import traits_of
-from planc_runtime.clients.program_transport import ProgramTransport
+from planc_runtime.clients.programs.program_transport import ProgramTransport
 from planc_runtime.clients.spec import ClientSpec, Endpoint
 from planc_runtime.engine.nodes.template_rendering import render_argv
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.node_commands import Unmeasured
-from planc_runtime.plan.entities import Client
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.values.scope import Scope
 
 
 def program_transport(

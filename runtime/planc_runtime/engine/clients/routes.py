@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.factory import may_choose_node
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.plan.entities import Client, Workload
+from planc_runtime.plan.declarations.entities import Client, Workload
 
 
 @dataclass(frozen=True, slots=True)

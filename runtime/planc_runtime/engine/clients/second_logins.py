@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from math import inf
 from typing import NamedTuple
 
-from planc_runtime.clients.login_session import Session
+from planc_runtime.clients.login.login_session import LoginSession
 from planc_runtime.engine.clients.sent_operations import only_reads, sent_operations
 from planc_runtime.engine.record.entries import SESSION_ADVICE, RejectedSessions
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -21,7 +21,7 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.plan.entities import Client
+from planc_runtime.plan.declarations.entities import Client
 from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.summary import Reason
 from planc_vocabulary.faults import CLOCK_SHIFTS, HEALED_BY_START
@@ -36,7 +36,7 @@ observed one includes the pause before the next request."""
 class _Rejection(NamedTuple):
     client: Client
     operation: str
-    session: Session
+    session: LoginSession
     time: float
 
     @property
@@ -53,11 +53,11 @@ class SecondLogins:
     """The clients whose calls have logged in more than once."""
     _rejections: list[_Rejection] = field(default_factory=list)
     _first_login: dict[Client, float] = field(default_factory=dict)
-    _latest: dict[tuple[Client, str], Session] = field(default_factory=dict)
+    _latest: dict[tuple[Client, str], LoginSession] = field(default_factory=dict)
     """The session of the calls of each client on each host."""
     _changing_steps: list[float] = field(default_factory=list)
 
-    def record_login(self, client: Client, caller: str | None, session: Session) -> None:
+    def record_login(self, client: Client, caller: str | None, session: LoginSession) -> None:
         """Record a login. `caller` is the host of a `call`, and None for any other connection."""
         self._first_login.setdefault(client, session.began)
         if caller is not None:
@@ -65,14 +65,14 @@ class SecondLogins:
                 self._reconnected.add(client.name)
             self._latest[client, caller] = session
 
-    def record_rejection(self, client: Client, session: Session, operation: str) -> None:
+    def record_rejection(self, client: Client, session: LoginSession, operation: str) -> None:
         self._rejections.append(_Rejection(client, operation, session, self.phases.now()))
 
     def record_change(self) -> None:
         """Record that a step without a client may have stored data."""
         self._changing_steps.append(self.phases.now())
 
-    def earlier_session(self, client: Client, caller: str | None, name: str) -> Session | None:
+    def earlier_session(self, client: Client, caller: str | None, name: str) -> LoginSession | None:
         """Return the session from before a restart, if a call can show nothing else."""
         session = None if caller is None else self._latest.get((client, caller))
         if session is None or not _is_plain_query(client, name):
@@ -82,7 +82,7 @@ class SecondLogins:
         change = self._first_change(client)
         return session if change == inf or self._answers(client, name, change) else None
 
-    def may_be_lost(self, session: Session) -> bool:
+    def may_be_lost(self, session: LoginSession) -> bool:
         """Return whether a process has ended since a session was last accepted."""
         return self._restart(session, self.phases.now()) is not None
 
@@ -119,7 +119,7 @@ class SecondLogins:
                     f"the client {client} logged in again for a new connection; {SESSION_ADVICE}"
                 )
 
-    def _restart(self, session: Session, now: float) -> FaultSummary | None:
+    def _restart(self, session: LoginSession, now: float) -> FaultSummary | None:
         """Return a fault that has ended a process since the session was last accepted."""
         for record in (each.record for each in self.faults.all if each.kind in HEALED_BY_START):
             end = record.start if record.end is None else record.end

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from planc_runtime.clients.flow_steps import READ_ONLY
+from planc_runtime.clients.flows.flow_steps import READ_ONLY
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.client import Reply
-from planc_runtime.plan.entities import Client
-from planc_runtime.plan.flows import Flow
-from planc_runtime.plan.requests import Http
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.declarations.flows import Flow
+from planc_runtime.plan.declarations.requests import Http
 from planc_vocabulary.operation_verbs import VERBS
 
 

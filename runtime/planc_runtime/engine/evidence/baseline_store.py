@@ -23,7 +23,7 @@ from planc_runtime.engine.record.entries import BaselineRuns
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.interfaces.backend import World
-from planc_runtime.lanes import leave_lane
+from planc_runtime.session.lanes import leave_lane
 from planc_vocabulary.format_versions import BASELINE, UnsupportedVersion, require_known
 
 FOLDER = Path(".planc", "baselines")

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from planc_runtime.checkers.cross_service.agreement import Comparison
 from planc_runtime.engine.calls.read_pace import ReadPace, Results
 from planc_runtime.engine.calls.source_reader import SourceReader, errors_in, values_in
-from planc_runtime.plan.actions import Step
+from planc_runtime.plan.statements.actions import Step
 
 _SERIES, _SPARING_SERIES = 6, 3
 """The number of consecutive reads of a call."""

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from planc_runtime.engine.calls.read_pace import CONCURRENCY, Backlog, ReadPace, Results
 from planc_runtime.engine.calls.source_reader import SourceReader, errors_in
-from planc_runtime.plan.actions import Step
+from planc_runtime.plan.statements.actions import Step
 
 _LOOKUPS_PER_LOGIN = 200
 """Each concurrent lookup logs in, and a password hash takes as long as many reads."""

@@ -23,7 +23,7 @@ from planc_runtime.engine.record.claims import AcrossServices, Polled
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.task_groups import run_concurrently
-from planc_runtime.plan.cross_service import Agrees, Appears
+from planc_runtime.plan.statements.cross_service import Agrees, Appears
 
 Check = Callable[[Appears | Agrees, SourceReader, str, float], Coroutine[Any, Any, Polled]]
 """It also gets the node that is checked, or "" for the calls as written, and its start."""
@@ -33,7 +33,7 @@ _RETRY_TIME = 0.5
 
 
 @dataclass(frozen=True, slots=True)
-class Attendance:
+class AnswerRule:
     """The rule for the nodes that have to answer."""
 
     finder: ReplicaFinder
@@ -79,7 +79,7 @@ async def with_replicas(
     since: float,
     within: float,
     has_failed: Callable[[Polled], bool],
-    attendance: Attendance | None,
+    answer_rule: AnswerRule | None,
 ) -> AcrossServices:
     """Poll for an invariant as written and, unless that `has_failed`, on each node."""
     deadline, variants = since + within, _variants(wanted, finder)
@@ -103,18 +103,18 @@ async def with_replicas(
         for task in tasks.values():
             task.cancel()
         await asyncio.gather(*tasks.values(), return_exceptions=True)
-    if attendance is None:
+    if answer_rule is None:
         return AcrossServices(main, tuple(found.items()))
 
     async def check_late(node: str) -> None:
-        if await attendance.await_answer(readers[node]):
+        if await answer_rule.await_answer(readers[node]):
             found[node] = await check(variants[node], readers[node], node, finder.context.now())
 
-    if late := attendance.missing(readers):
+    if late := answer_rule.missing(readers):
         await run_concurrently(map(check_late, late))
         if finder.were_disturbed(since):
             return AcrossServices(main, were_nodes_disturbed=True)
-    silent = tuple(attendance.missing(readers).items())
+    silent = tuple(answer_rule.missing(readers).items())
     return AcrossServices(main, tuple(found.items()), silent_nodes=silent)
 
 

@@ -15,7 +15,7 @@ from typing import NamedTuple
 from planc_runtime.checkers.cross_service.agreement import Comparison
 from planc_runtime.engine.calls.read_pace import CONCURRENCY, Backlog, ReadPace
 from planc_runtime.engine.calls.source_reader import SourceReader, errors_in, values_in
-from planc_runtime.plan.actions import Step
+from planc_runtime.plan.statements.actions import Step
 
 _DOWN = 3 * CONCURRENCY
 """The number of consecutive failed reads after the deadline that show a source to be down."""

@@ -48,7 +48,7 @@ from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
-from planc_runtime.plan.entities import Client, Workload
+from planc_runtime.plan.declarations.entities import Client, Workload
 from planc_vocabulary.operation_verbs import STEPS
 
 _STORING_VERBS = frozenset({"write", "cas", "append"})

@@ -45,19 +45,19 @@ class Gatherer:
 
     async def gather(self, need: needs.Need[Any]) -> None:
         obtained = await self._obtain(need)
-        self.recorder.docket.append(Gathered(*need.key, obtained))
+        self.recorder.run_results.append(Gathered(*need.key, obtained))
         self._note_read_back()
 
     def begin_afresh(self) -> None:
         """Give the next check the whole time to converge, because the plan has acted."""
         self.convergence.begin_afresh()
-        if self.recorder.docket.record.read_back.probe_rounds:
+        if self.recorder.run_results.record.read_back.probe_rounds:
             self._note_read_back()
 
     def _note_read_back(self) -> None:
         doubts, lags = self.final_reads.replica_doubts, self.final_reads.probe_lags
         rounds, seconds = sum(each.rounds for each in lags), sum(each.seconds for each in lags)
-        self.recorder.docket.record.note(ReadBack(tuple(doubts), rounds, seconds))
+        self.recorder.run_results.record.note(ReadBack(tuple(doubts), rounds, seconds))
 
     async def _obtain(self, need: needs.Need[Any]) -> Obtained:
         reads = self.final_reads
@@ -102,7 +102,7 @@ class Gatherer:
 
     @property
     def _rules(self) -> Rules:
-        return self.recorder.docket.record.rules
+        return self.recorder.run_results.record.rules
 
     def _baselines(self, name: str) -> BaselineStore:
         from planc_runtime.engine.evidence.baseline_store import store_for

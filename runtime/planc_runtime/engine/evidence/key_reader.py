@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.clients.connect import connect
-from planc_runtime.clients.routing import MISDIRECTED
+from planc_runtime.clients.routing.router import MISDIRECTED
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.call_recording import complete_operation
 from planc_runtime.engine.clients.factory import ClientFactory, may_choose_node
@@ -37,7 +37,7 @@ from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
-from planc_runtime.plan.entities import Client, Operation
+from planc_runtime.plan.declarations.entities import Client, Operation
 from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.additions import Added
 from planc_vocabulary.cluster_tag import ClusterTag

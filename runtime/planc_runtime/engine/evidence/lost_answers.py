@@ -17,8 +17,8 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import FLOW, kind_of
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import LATE, ReplyClass
-from planc_runtime.plan.actions import Fault
-from planc_runtime.plan.entities import Client
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.statements.actions import Fault
 
 _NO_ANSWER_LOST = (
     "no answer was lost, because no request was sent: its connection or its login needed an "

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from planc_runtime.engine.loads.key_reservation_policy import operation_of
 from planc_runtime.history.history import History
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
 
 
 def as_client_operations(history: History, workloads: Sequence[Workload]) -> History:

@@ -25,8 +25,8 @@ from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.history.windows import CONVERGENCE
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.entities import Client, Operation, Workload
-from planc_runtime.plan.library_loader import declared
+from planc_runtime.plan.declarations.entities import Client, Operation, Workload
+from planc_runtime.plan.modules.library_loader import declared
 from planc_runtime.results.summary import Reason
 from planc_runtime.workloads.operation_generator import explicit_meaning
 from planc_vocabulary.additions import Added

@@ -36,15 +36,15 @@ class ReplicaSurvey:
 
     async def ask_replicas(self) -> None:
         """Record what the replicas hold, for each failure in which a read has missed a write."""
-        docket = self.final_reads.recorder.docket
-        failed = [each for each in docket.findings if each.result is Result.FAILED]
+        run_results = self.final_reads.recorder.run_results
+        failed = [each for each in run_results.findings if each.result is Result.FAILED]
         first_of_line = {each.heading.line: each for each in reversed(failed)}
         reported = [e for e in failed if first_of_line[e.heading.line] is e and e.verdict.witness]
         for failure in reported[:_SURVEYED]:
             witness = failure.verdict.witness
             if witness and witness.read_at is not None:
                 replicas = await self._replicas(witness, witness.read_at)
-                docket.append(Holdings(failure.number, tuple(replicas)))
+                run_results.append(Holdings(failure.number, tuple(replicas)))
 
     def store(self, folder: Path) -> None:
         if self.reads:

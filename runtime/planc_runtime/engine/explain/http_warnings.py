@@ -7,9 +7,9 @@ from collections.abc import Iterator, Sequence
 
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.flows import Flow
-from planc_runtime.plan.undecodable_body import CUT_BY_FAULT
+from planc_runtime.plan.declarations.entities import Workload
+from planc_runtime.plan.declarations.flows import Flow
+from planc_runtime.plan.expressions.undecodable_body import CUT_BY_FAULT
 
 
 def status_remarks(workload: Workload, operations: Sequence[Operation]) -> Iterator[str]:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Any
 
-from planc_runtime.plan.entities import Cluster
-from planc_runtime.plan.library_loader import declared
+from planc_runtime.plan.declarations.entities import Cluster
+from planc_runtime.plan.modules.library_loader import declared
 
 
 def describe_idle_clusters(

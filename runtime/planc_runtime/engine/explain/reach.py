@@ -10,7 +10,7 @@ from planc_runtime.engine.judge.exposure import OVERLAPS, sides_of, unasked_side
 from planc_runtime.engine.judge.overlaps import ENOUGH, count_overlaps
 from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.state.clerk import Clerk
+from planc_runtime.engine.state.fact_collector import FactCollector
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.results.summary import Reached, ScenarioSummary
 from planc_vocabulary.measures import ERROR_MEASURES
@@ -26,13 +26,13 @@ class Reach:
     config: ScenarioConfig
     summary: ScenarioSummary
     notes: RunNotes
-    clerk: Clerk
+    fact_collector: FactCollector
     meetings: Meetings
 
     def record(self, of_nodes: Iterable[Reached]) -> None:
         """Record the counts of a run after its last expectation, with those of restarted nodes."""
-        record, docket = self.clerk.current(), self.notes.docket
-        is_checked = any(OVERLAPS in each.verdict.data for each in docket.findings)
+        record, run_results = self.fact_collector.current(), self.notes.run_results
+        is_checked = any(OVERLAPS in each.verdict.data for each in run_results.findings)
         facts = self.config.declaration.facts
         # A race can also show as an error, which a scenario may check with a measure alone.
         shows_races = Feature.CHECK in facts.features or not ERROR_MEASURES.isdisjoint(
@@ -44,7 +44,7 @@ class Reach:
             *(self.meetings.counts() if is_checked else ()),
             *of_nodes,
         ]
-        if not docket.has_failure:
+        if not run_results.has_failure:
             self.notes.remarks += [*self._without_stress(), *self.meetings.remarks()]
             names = {each.name for each in record.workloads}
             if gap := next(unasked_sides(record, names, probed=False), None):

@@ -16,7 +16,7 @@ from planc_runtime.checkers.witnesses import witness_of
 from planc_runtime.clients.request_text import SHORTEST_CREDENTIAL
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.explain.accounts import QUOTING_FIELDS
-from planc_runtime.engine.explain.outage_sequel import describe_sequel
+from planc_runtime.engine.explain.outage_recovery import describe_recovery
 from planc_runtime.engine.explain.violation_log_lines import line_about
 from planc_runtime.engine.nodes.cluster_links import linked_clusters
 from planc_runtime.engine.nodes.topology import Topology
@@ -28,8 +28,8 @@ from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.operation_kinds import FLOW, FLOW_PROCESS, kind_of
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.exchange import Exchange
-from planc_runtime.plan.entities import Client
-from planc_runtime.plan.requests import Http
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.declarations.requests import Http
 from planc_runtime.results.account_rows import without_fault
 from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.redaction import Redactor
@@ -111,8 +111,8 @@ class StoryDetails:
             sent = (self._request(client, e) for client, e in self._operations() if e is failed)
             request = next(sent, "") or f"{failed.f}(...)"
             story.exchanges = [Exchange(request, response, failed.display_node or "")]
-        if sequel := describe_sequel(outage, self.oplog.history, self.faults):
-            story.found = [*story.found, sequel]
+        if recovery := describe_recovery(outage, self.oplog.history, self.faults):
+            story.found = [*story.found, recovery]
 
     def credentials(self, failures: Sequence[ExpectationSummary]) -> Redactor:
         """Checkers quote arguments and results without their names, which `excerpt` needs."""

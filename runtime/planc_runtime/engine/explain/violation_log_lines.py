@@ -12,7 +12,7 @@ from typing import Any
 from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Line, Log, lines_of
 from planc_runtime.engine.monitor.merged_log import fault_markers
 from planc_runtime.history import Operation
-from planc_runtime.plan.excerpts import excerpt
+from planc_runtime.plan.values.excerpts import excerpt
 from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.phrases import some_names

@@ -18,8 +18,8 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, NotInstalled
 from planc_runtime.interfaces.backend import World
-from planc_runtime.plan.compound_expr import deep_value
-from planc_runtime.plan.entities import GeneratorSpec
+from planc_runtime.plan.declarations.entities import GeneratorSpec
+from planc_runtime.plan.expressions.compound_expr import deep_value
 
 
 def generator_request(
@@ -31,7 +31,7 @@ def generator_request(
             "python": described.by,
             "folders": [str(each) for each in user_code.folders(folder)],
         }
-    from planc_runtime.plan.schema import Schema
+    from planc_runtime.plan.schemas.schema import Schema
 
     schema = Schema(deep_value(described.by, context.scope()))
     from planc_formats.json_schema.normal_form import DRAFT

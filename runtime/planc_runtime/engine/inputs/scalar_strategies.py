@@ -15,8 +15,8 @@ from hypothesis import strategies as st
 
 from planc_formats.json_schema import Shape
 from planc_formats.json_schema.normal_form import FLOAT32
-from planc_runtime.plan.json_values import divides
-from planc_runtime.plan.schema_validator import LARGEST_FLOAT32
+from planc_runtime.plan.schemas.schema_validator import LARGEST_FLOAT32
+from planc_runtime.plan.values.json_values import divides
 
 Values = st.SearchStrategy[Any]
 Shapes = Sequence[Shape]

@@ -24,7 +24,7 @@ from planc_runtime.engine.inputs.scalar_strategies import (
     sizes,
     strings,
 )
-from planc_runtime.plan.schema import Schema, identity, of_item, of_property
+from planc_runtime.plan.schemas.schema import Schema, identity, of_item, of_property
 
 _DEFAULT_MAX_ITEMS = 5
 """The maximum length of a list whose schema sets no limit."""

@@ -21,8 +21,8 @@ from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.value_formatting import as_text, show
+from planc_runtime.plan.declarations.entities import Workload
+from planc_runtime.plan.values.value_formatting import as_text, show
 from planc_vocabulary.operation_semantics import GENERATED_ROLES
 
 MAX_VALUES = 1000

@@ -25,7 +25,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Backend, Settings, WarmsUp
-from planc_runtime.plan.project_root import ProjectRoot
+from planc_runtime.plan.expressions.project_root import ProjectRoot
 from planc_runtime.results.known_secrets import SECRETS, KnownSecrets
 from planc_vocabulary.phrases import CutLists
 lazy from planc_runtime.faults.trigger_fallback import TriggerFallback

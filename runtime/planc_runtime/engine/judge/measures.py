@@ -42,7 +42,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.unit_formatting import show, show_apart
-from planc_runtime.plan.evaluation_errors import Missing
+from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_vocabulary.excuses import ExcuseRule
 from planc_vocabulary.measures import ERROR_MEASURES, MEASURES_BY_LABEL
 from planc_vocabulary.result_kinds import PERIOD, ResultKind

@@ -15,7 +15,7 @@ from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation_kinds import REQUEST, SUBSCRIBERS, is_stream_event, kind_of
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import NO_RESPONSE, Intervals, Load, Timeline, Window
-from planc_runtime.plan.evaluation_errors import Missing
+from planc_runtime.plan.values.evaluation_errors import Missing
 
 
 @dataclass(frozen=True, slots=True)

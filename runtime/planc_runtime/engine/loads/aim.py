@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.engine.clients.sent_operations import is_read
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import DECLARED_FAULT
-from planc_runtime.plan.entities import Client
-from planc_runtime.plan.flows import Flow, FlowCall
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.declarations.flows import Flow, FlowCall
 from planc_runtime.workloads.spec import LoadSpec
 
 if TYPE_CHECKING:

@@ -18,9 +18,9 @@ from planc_runtime.errors import PlancError
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.exchange import Exchange, NeverWorked
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
-from planc_runtime.plan.excerpts import excerpt
 from planc_runtime.plan.sourcemap import PlanLine
-from planc_runtime.plan.value_formatting import show
+from planc_runtime.plan.values.excerpts import excerpt
+from planc_runtime.plan.values.value_formatting import show
 from planc_runtime.results.fault_summary import FaultSummary
 from planc_vocabulary.additions import Added
 

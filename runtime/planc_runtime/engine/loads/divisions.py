@@ -20,7 +20,7 @@ from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.faults.process_faults import UP
 from planc_runtime.interfaces.fault_rules import Hosts, targets_by_source
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
 from planc_runtime.workloads.stress.side_probes import Assignment, Assignments
 
 _POLL = 0.1

@@ -30,8 +30,8 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern, Result
-from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.flows import FlowExpect
+from planc_runtime.plan.declarations.entities import Workload
+from planc_runtime.plan.declarations.flows import FlowExpect
 from planc_runtime.plan.location import SourceLocation
 from planc_vocabulary.measures import ERROR_MEASURES
 from planc_vocabulary.scenario_runs import Run

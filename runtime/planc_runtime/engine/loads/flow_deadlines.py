@@ -14,9 +14,9 @@ from planc_runtime.engine.state.fault_periods import Period
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import MISSED_BLOCK, STOPPED_AT
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.entities import Client, Workload
-from planc_runtime.plan.expr import describe
-from planc_runtime.plan.flows import Flow, FlowCall, FlowExpect, FlowUntil, FlowWithin
+from planc_runtime.plan.declarations.entities import Client, Workload
+from planc_runtime.plan.declarations.flows import Flow, FlowCall, FlowExpect, FlowUntil, FlowWithin
+from planc_runtime.plan.expressions.expr import describe
 
 _MISSES = frozenset({ReplyClass.MISSED_DEADLINE, ReplyClass.NEVER_FOUND})
 _COMPETING = frozenset({"dequeue", "pop", "acquire"})

@@ -21,9 +21,9 @@ from planc_runtime.history.operation_kinds import (
     kind_of,
 )
 from planc_runtime.interfaces.reply_class import UNANSWERED
-from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.expr import describe
-from planc_runtime.plan.flows import Flow, FlowExpect, FlowWhen
+from planc_runtime.plan.declarations.entities import Workload
+from planc_runtime.plan.declarations.flows import Flow, FlowExpect, FlowWhen
+from planc_runtime.plan.expressions.expr import describe
 
 
 def sent_flows(workload: Workload) -> Iterator[tuple[str, Flow]]:

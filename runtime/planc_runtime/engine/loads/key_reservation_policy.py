@@ -13,8 +13,8 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.plan.entities import Client, Operation, Workload
-from planc_runtime.plan.library_loader import declared
+from planc_runtime.plan.declarations.entities import Client, Operation, Workload
+from planc_runtime.plan.modules.library_loader import declared
 from planc_runtime.workloads.spec import Grants, LoadSpec, Reservation
 from planc_vocabulary.load_rules import FIRST_WRITE, KEPT_DELETES, RESERVED_KEYS, LoadRule
 from planc_vocabulary.operation_verbs import LOCAL_READ, SoughtVerb

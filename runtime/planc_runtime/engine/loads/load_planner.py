@@ -19,8 +19,8 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.plan.declarations.entities import Workload
+from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_runtime.workloads.drive import AS_DECLARED, Sender
 from planc_runtime.workloads.spec import LoadSpec
 from planc_runtime.workloads.stress.scheduler import ClumpSender

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from planc_runtime.clients.connect import connect
-from planc_runtime.clients.homing import Homing
+from planc_runtime.clients.routing.failback import Failback
 from planc_runtime.clients.spec import ClientSpec, Endpoint
 from planc_runtime.engine.loads.recoveries import Recoveries
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -61,7 +61,7 @@ class LoadShare:
     assignments: Assignments | None = None
     """The nodes for its side probes, if it sends any."""
     _probing: list[Connection] = field(default_factory=list, init=False)
-    _homings: list[Homing] = field(default_factory=list, init=False)
+    _failbacks: list[Failback] = field(default_factory=list, init=False)
 
     @property
     def hosts(self) -> list[Context]:
@@ -89,17 +89,17 @@ class LoadShare:
             self.context.rng("client", self.stream, member.position),
             self.context.now,
         )
-        homing = None
+        failback = None
         if self.recoveries is not None:
-            homing = Homing(self.recoveries.counts, self.recoveries.retries)
-            self._homings.append(homing)
+            failback = Failback(self.recoveries.counts, self.recoveries.retries)
+            self._failbacks.append(failback)
         return connect(
             replace(member.client, origin=Origin.LOAD),
             self.endpoints,
             clock=clock,
             rng=rng,
             start=member.position,
-            homing=homing,
+            failback=failback,
         )
 
     async def _probe_sides(self, run: LoadContext) -> None:
@@ -153,7 +153,7 @@ class LoadShare:
             processes=self.processes,
             seconds=seconds,
             until=until,
-            homings=self._homings,
+            failbacks=self._failbacks,
             sender=self.sender,
             faults=self.faults,
             beside=None if self.assignments is None else self._probe_sides,

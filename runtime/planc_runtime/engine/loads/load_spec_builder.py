@@ -7,9 +7,9 @@ from typing import Any
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.entities import Client, Ramp, Workload
-from planc_runtime.plan.requests import Transaction
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Client, Ramp, Workload
+from planc_runtime.plan.declarations.requests import Transaction
+from planc_runtime.plan.values.scope import Scope
 from planc_runtime.workloads import spec as loads
 
 

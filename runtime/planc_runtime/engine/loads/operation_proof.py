@@ -26,8 +26,8 @@ from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.interfaces.reply_class import LATE, REFUSED, ReplyClass
-from planc_runtime.plan.actions import Action, Fault
-from planc_runtime.plan.upgrades import Upgrade
+from planc_runtime.plan.statements.actions import Action, Fault
+from planc_runtime.plan.statements.upgrades import Upgrade
 from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_vocabulary.faults import DAMAGING, HEALING_FAULTS

@@ -8,7 +8,8 @@ from collections.abc import Sequence
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.plan.actions import (
+from planc_runtime.plan.declarations.entities import Workload
+from planc_runtime.plan.statements.actions import (
     Action,
     At,
     Fault,
@@ -18,8 +19,7 @@ from planc_runtime.plan.actions import (
     Sequence_,
     Step,
 )
-from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.variables import Assignment
+from planc_runtime.plan.statements.variables import Assignment
 from planc_runtime.workloads.fault_state import Disturbance, FaultState
 from planc_runtime.workloads.spec import IN_TURN, LoadSpec
 from planc_vocabulary.faults import HEALED_BY_START, HEALING_FAULTS, INTERRUPTING

@@ -13,7 +13,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import FLOW, REQUEST, is_stream_event, kind_of
 from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.reply_class import UNANSWERED
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
 from planc_vocabulary.operation_semantics import UNIQUE_ROLES
 from planc_vocabulary.operation_verbs import READING_VERBS
 

@@ -35,9 +35,9 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import CanExec, SeedsHosts
-from planc_runtime.plan.entities import Client, Workload
-from planc_runtime.plan.expr import describe
-from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.plan.declarations.entities import Client, Workload
+from planc_runtime.plan.expressions.expr import describe
+from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.operation_generator import OperationGenerator
 from planc_vocabulary import limits

@@ -13,8 +13,8 @@ from typing import Any
 
 from planc_runtime.checkers.subscriptions import REGISTRATION, Subscription, subscriptions
 from planc_runtime.clients.connect import transport_of
+from planc_runtime.clients.streaming.subscriber import Subscriber
 from planc_runtime.clients.streams import StreamingTransport
-from planc_runtime.clients.subscriber import Subscriber
 from planc_runtime.clients.transport import Transport
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.control_hooks import ControlHooks
@@ -35,8 +35,8 @@ from planc_runtime.history.operation_kinds import CONNECT, DELIVERY, END, KIND, 
 from planc_runtime.interfaces.backend import CountsDeliveries
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.entities import Subscribers, Workload
-from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.plan.declarations.entities import Subscribers, Workload
+from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_runtime.results.summary import Reason
 from planc_vocabulary import limits
 from planc_vocabulary.operation_semantics import Meaning
@@ -268,7 +268,7 @@ class SubscriptionRunner:
             if subscription.missing() and member.subscriber.error is not None:
                 errors.append(member.subscriber.error)
         if skipped:
-            self.recorder.docket.append(SkippedMessages(skipped))
+            self.recorder.run_results.append(SkippedMessages(skipped))
         if errors:
             text = (
                 f"{plural(len(errors), 'subscriber')} lacked messages and could not reconnect "

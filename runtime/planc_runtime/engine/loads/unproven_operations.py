@@ -16,7 +16,7 @@ from planc_runtime.engine.clients.answers import is_groundless_refusal, may_bloc
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.reply_class import REFUSED, SERVED, ReplyClass
-from planc_runtime.plan.entities import Client, Workload
+from planc_runtime.plan.declarations.entities import Client, Workload
 from planc_vocabulary.operation_verbs import VERBS
 
 _WORKING = SERVED | {

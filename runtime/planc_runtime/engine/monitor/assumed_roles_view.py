@@ -13,7 +13,7 @@ from typing import Any
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.state.cluster_view import ClusterView
-from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.values.nodeset import NodeSet
 
 
 class HypotheticalView:

@@ -8,14 +8,21 @@ from typing import Any
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations, VisibleTime
-from planc_runtime.plan.builtin_functions import CountBy
-from planc_runtime.plan.compound_expr import Call
-from planc_runtime.plan.entities import Cluster
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import Binary, Expr, Field, NamedValue, subexpressions, value_of
-from planc_runtime.plan.node_targets import InRole, NamedNode, OneNode, nodes_in
-from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Cluster
+from planc_runtime.plan.expressions.compound_expr import Call
+from planc_runtime.plan.expressions.expr import (
+    Binary,
+    Expr,
+    Field,
+    NamedValue,
+    subexpressions,
+    value_of,
+)
+from planc_runtime.plan.expressions.node_targets import InRole, NamedNode, OneNode, nodes_in
+from planc_runtime.plan.functions.builtin_functions import CountBy
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.nodeset import NodeSet
+from planc_runtime.plan.values.scope import Scope
 
 
 def visible_times(

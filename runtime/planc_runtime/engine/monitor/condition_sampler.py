@@ -13,22 +13,11 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.exchange import Exchange, Quote, examples_of
-from planc_runtime.plan.builtin_functions import CountBy, LogOf, StatusOf
-from planc_runtime.plan.call_conditions import CallCondition, CallOutcome
-from planc_runtime.plan.call_results import quotes_in
-from planc_runtime.plan.compound_expr import Both, Call, Either, Negate
-from planc_runtime.plan.entities import Cluster
-from planc_runtime.plan.evaluation_errors import (
-    Incomparable,
-    Missing,
-    NodeDown,
-    NotObserved,
-    StatusUnavailable,
-    Undecided,
-    WrongItems,
-    WrongType,
-)
-from planc_runtime.plan.expr import (
+from planc_runtime.plan.declarations.entities import Cluster
+from planc_runtime.plan.expressions.call_conditions import CallCondition, CallOutcome
+from planc_runtime.plan.expressions.call_results import quotes_in
+from planc_runtime.plan.expressions.compound_expr import Both, Call, Either, Negate
+from planc_runtime.plan.expressions.expr import (
     AsyncExpr,
     Binary,
     Expr,
@@ -39,11 +28,28 @@ from planc_runtime.plan.expr import (
     subexpressions,
     value_of,
 )
-from planc_runtime.plan.node_targets import AsNodes, FilteredNodes, InRole, Leader, OneNode
-from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.truth import describe_left_out, is_true
-from planc_runtime.plan.value_formatting import show
+from planc_runtime.plan.expressions.node_targets import (
+    AsNodes,
+    FilteredNodes,
+    InRole,
+    Leader,
+    OneNode,
+)
+from planc_runtime.plan.expressions.truth import describe_left_out, is_true
+from planc_runtime.plan.functions.builtin_functions import CountBy, LogOf, StatusOf
+from planc_runtime.plan.values.evaluation_errors import (
+    Incomparable,
+    Missing,
+    NodeDown,
+    NotObserved,
+    StatusUnavailable,
+    Undecided,
+    WrongItems,
+    WrongType,
+)
+from planc_runtime.plan.values.nodeset import Each, NodeSet
+from planc_runtime.plan.values.scope import Scope
+from planc_runtime.plan.values.value_formatting import show
 
 
 @dataclass(frozen=True, slots=True)
@@ -285,7 +291,7 @@ def _seen(condition: Any, scope: Scope, *, is_pass: bool = False, has_value: boo
 
 
 def _observed_values(condition: Any, scope: Scope, *, is_pass: bool) -> list[str]:
-    from planc_runtime.plan.value_diff import evidence_lines
+    from planc_runtime.plan.expressions.value_diff import evidence_lines
 
     if not isinstance(condition, Expr):
         return [f"the condition is {show(condition)}"]

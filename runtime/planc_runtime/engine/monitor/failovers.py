@@ -25,7 +25,7 @@ class Failovers:
         has_failed_over = _has_failed_over(nodes, self._faults, self._oplog)
         if applied := [each for each in self._faults.all if each.is_disturbance]:
             remark = _remark_on(applied[-1])
-            self._recorder.docket.revise_remark(remark, "" if has_failed_over else remark)
+            self._recorder.run_results.revise_remark(remark, "" if has_failed_over else remark)
         return has_failed_over
 
 

@@ -15,8 +15,7 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.process_faults import UP
-from planc_runtime.plan.evaluation_errors import Missing, StatusUnavailable
-from planc_runtime.plan.expr import (
+from planc_runtime.plan.expressions.expr import (
     Expr,
     NamedValue,
     Probe,
@@ -25,9 +24,10 @@ from planc_runtime.plan.expr import (
     subexpressions,
     value_of,
 )
-from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.value_formatting import show
+from planc_runtime.plan.values.evaluation_errors import Missing, StatusUnavailable
+from planc_runtime.plan.values.nodeset import Each, NodeSet
+from planc_runtime.plan.values.scope import Scope
+from planc_runtime.plan.values.value_formatting import show
 
 _POLL, _POLLS = 0.1, 10
 

@@ -14,9 +14,9 @@ from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
-from planc_runtime.plan.actions import Fault
-from planc_runtime.plan.evaluation_errors import Missing, NotObserved
-from planc_runtime.plan.expr import Qualified, Refuted
+from planc_runtime.plan.expressions.expr import Qualified, Refuted
+from planc_runtime.plan.statements.actions import Fault
+from planc_runtime.plan.values.evaluation_errors import Missing, NotObserved
 from planc_runtime.results.summary import Reason
 from planc_vocabulary.faults import DAMAGING, FREEZING, HEALED_BY_START
 from planc_vocabulary.operation_verbs import READING_VERBS

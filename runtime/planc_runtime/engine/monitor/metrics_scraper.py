@@ -16,7 +16,7 @@ from functools import cached_property
 from itertools import takewhile
 
 from planc_runtime.backends.catalog import traits_of
-from planc_runtime.clients.http_body import fields_of
+from planc_runtime.clients.http.body import fields_of
 from planc_runtime.engine.monitor.prometheus_parser import (
     InvalidMetrics,
     Labels,
@@ -40,11 +40,11 @@ from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import StepFailed
 from planc_runtime.history.scraped_metric import ScrapedMetric
 from planc_runtime.interfaces.node import NodeState
-from planc_runtime.plan.actions import Fault
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.requests import Command, Http, Python
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.undecodable_body import Undecodable
+from planc_runtime.plan.declarations.requests import Command, Http, Python
+from planc_runtime.plan.expressions.undecodable_body import Undecodable
+from planc_runtime.plan.statements.actions import Fault
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.additions import Added
 from planc_vocabulary.faults import CRASHES, FREEZING, HEALED_BY_START, VERSION_CHANGES
 

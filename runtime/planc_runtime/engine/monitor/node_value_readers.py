@@ -22,9 +22,9 @@ from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import CountsConnections, CrashesChildren
-from planc_runtime.plan.evaluation_errors import Missing, NodeDown, NotNodes, NotObserved
-from planc_runtime.plan.expr import Qualified, Refuted
-from planc_runtime.plan.nodeset import Each, NodeSet, NodeView
+from planc_runtime.plan.expressions.expr import Qualified, Refuted
+from planc_runtime.plan.values.evaluation_errors import Missing, NodeDown, NotNodes, NotObserved
+from planc_runtime.plan.values.nodeset import Each, NodeSet, NodeView
 
 if TYPE_CHECKING:
     from planc_runtime.engine.monitor.failovers import Failovers

@@ -13,11 +13,11 @@ from planc_runtime.engine.monitor.condition_observation_coverage import compared
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.plan.entities import Service
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import Expr, describe
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.value_diff import evidence_lines
+from planc_runtime.plan.declarations.entities import Service
+from planc_runtime.plan.expressions.expr import Expr, describe
+from planc_runtime.plan.expressions.value_diff import evidence_lines
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.scope import Scope
 
 
 def describe_roles(

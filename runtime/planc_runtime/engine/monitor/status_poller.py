@@ -24,8 +24,8 @@ from planc_runtime.engine.probes.status import StatusProbe
 from planc_runtime.engine.state.node_observation_history import Observations, Visibility
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.interfaces.backend import World
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.status_reads import StatusRead
+from planc_runtime.plan.statements.status_reads import StatusRead
+from planc_runtime.plan.values.evaluation_errors import Missing
 
 SIMULATED_PERIOD = 0.05
 """Seconds between two polls of a node, in virtual time on `sim` and in real time elsewhere."""

@@ -14,8 +14,8 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import CannotRun, NotSupported
-from planc_runtime.plan.entities import Client
-from planc_runtime.plan.expr import ErrorExpr
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.expressions.expr import ErrorExpr
 from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, FILES
 
 if TYPE_CHECKING:

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
-from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.engine.nodes.template_rendering import plain, render_headers, render_template
-from planc_runtime.plan.excerpts import EXAMINED, redacted
-from planc_runtime.plan.requests import NOTHING, Http
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.undecodable_body import Undecodable
-from planc_runtime.plan.value_formatting import show
+from planc_runtime.plan.declarations.requests import NOTHING, Http
+from planc_runtime.plan.expressions.undecodable_body import Undecodable
+from planc_runtime.plan.values.excerpts import EXAMINED, redacted
+from planc_runtime.plan.values.scope import Scope
+from planc_runtime.plan.values.value_formatting import show
 from planc_vocabulary.phrases import shorten
 
 _SHOWN = 120

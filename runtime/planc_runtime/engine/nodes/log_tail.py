@@ -6,7 +6,7 @@ import os
 from pathlib import Path
 from typing import NamedTuple
 
-from planc_runtime.plan.excerpts import redacted
+from planc_runtime.plan.values.excerpts import redacted
 from planc_vocabulary.phrases import shorten
 
 TAIL = 11

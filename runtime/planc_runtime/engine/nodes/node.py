@@ -11,7 +11,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
-from planc_runtime.clients.http_parser import HttpResponse as HttpResponse
+from planc_runtime.clients.http.parser import HttpResponse as HttpResponse
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.engine.nodes.node_version import NodeVersion, version_name
@@ -41,18 +41,23 @@ from planc_runtime.interfaces.node import (
     NodeState,
     Placement,
 )
-from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port, url_of, uses_tls
-from planc_runtime.plan.entities import Cluster, Service
-from planc_runtime.plan.evaluation_errors import Missing, NodeDown, StatusUnavailable
-from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.requests import Http
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Cluster, Service
+from planc_runtime.plan.declarations.requests import Http
+from planc_runtime.plan.expressions.expr import value_of
+from planc_runtime.plan.functions.builtin_functions import (
+    endpoint_of,
+    host_and_port,
+    url_of,
+    uses_tls,
+)
+from planc_runtime.plan.values.evaluation_errors import Missing, NodeDown, StatusUnavailable
+from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.port_selection import port_number, url_scheme
 
 if TYPE_CHECKING:
     from planc_runtime.interfaces.setups import Reuse
-    from planc_runtime.plan.log_text import LogText
+    from planc_runtime.plan.values.log_text import LogText
 
 _KILLED = -9
 """The exit status after SIGKILL."""
@@ -219,7 +224,7 @@ class ClusterNode:
 
     @cached_property
     def log_text(self) -> LogText:
-        from planc_runtime.plan.log_text import LogText
+        from planc_runtime.plan.values.log_text import LogText
 
         return LogText()
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.interfaces.node import Launch
-from planc_runtime.plan.entities import Service
+from planc_runtime.plan.declarations.entities import Service
 
 
 @dataclass(frozen=True, slots=True)

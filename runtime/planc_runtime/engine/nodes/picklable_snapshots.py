@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.interfaces.node import Launch, NodeState, Placement
-from planc_runtime.plan.evaluation_errors import Missing, NotNodes
+from planc_runtime.plan.values.evaluation_errors import Missing, NotNodes
 
 
 def field_of_node(node: Any, name: str) -> Any:

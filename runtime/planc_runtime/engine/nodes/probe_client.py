@@ -11,11 +11,11 @@ from typing import Any, cast
 
 from planc_runtime.clients.errors import NoResponse as Unanswered
 from planc_runtime.clients.errors import NotSent
-from planc_runtime.clients.http_encoder import RequestEncoder
-from planc_runtime.clients.http_parser import HttpResponse as HttpResponse
-from planc_runtime.clients.http_parser import ResponseParser
-from planc_runtime.clients.http_request import HttpRequest
-from planc_runtime.clients.tcp_connection import TcpConnection, host_port, resolve_future
+from planc_runtime.clients.http.encoder import RequestEncoder
+from planc_runtime.clients.http.parser import HttpResponse as HttpResponse
+from planc_runtime.clients.http.parser import ResponseParser
+from planc_runtime.clients.http.request import HttpRequest
+from planc_runtime.clients.tcp.connection import TcpConnection, host_port, resolve_future
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.clients.tls.encrypted_transport import connect_tls
 from planc_runtime.clients.tls.errors import ClosedAfterHandshake, UncleanClose, failure_text

@@ -19,7 +19,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import BuildFailed, CannotRun, NotInstalled
 from planc_runtime.interfaces.backend import HasImages, World
 from planc_runtime.interfaces.images import PreparesContainers
-from planc_runtime.plan.entities import BinaryNeed, ModuleNeed, Service
+from planc_runtime.plan.declarations.entities import BinaryNeed, ModuleNeed, Service
 from planc_vocabulary.phrases import join_words, noun_for
 
 REQUIRE_SYSTEMS = "PLANC_REQUIRE_SYSTEMS"

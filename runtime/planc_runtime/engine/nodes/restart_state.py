@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from dataclasses import dataclass
 
-from planc_runtime.plan.lifecycle_settings import RestartPolicy
+from planc_runtime.plan.declarations.lifecycle_settings import RestartPolicy
 
 FIRST_DELAY, MAX_DELAY = 0.1, 60.0
 """Docker's back-off in seconds, which doubles with each consecutive restart."""

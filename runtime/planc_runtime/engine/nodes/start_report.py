@@ -6,7 +6,7 @@ import shlex
 
 from planc_runtime.engine.nodes.log_tail import beginning, excerpt, first_error
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.plan.excerpts import long_excerpt, redacted
+from planc_runtime.plan.values.excerpts import long_excerpt, redacted
 
 
 def command_of(node: ClusterNode) -> str:

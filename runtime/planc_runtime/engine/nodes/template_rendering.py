@@ -9,14 +9,14 @@ from itertools import product
 from typing import Any
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.builtin_functions import Peers
-from planc_runtime.plan.command_arguments import EachArgument
-from planc_runtime.plan.compound_expr import Text, deep_value, distinct_names
-from planc_runtime.plan.expectations import settled
-from planc_runtime.plan.expr import describe, value_of
-from planc_runtime.plan.ranges import Range
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.written_cells import inserted_text
+from planc_runtime.plan.expressions.command_arguments import EachArgument
+from planc_runtime.plan.expressions.compound_expr import Text, deep_value, distinct_names
+from planc_runtime.plan.expressions.expr import describe, value_of
+from planc_runtime.plan.expressions.written_cells import inserted_text
+from planc_runtime.plan.functions.builtin_functions import Peers
+from planc_runtime.plan.statements.expectations import settled
+from planc_runtime.plan.values.ranges import Range
+from planc_runtime.plan.values.scope import Scope
 
 _FIRST_PLACEHOLDER = 0xF0000
 """Private-use characters replace values while a command is split into arguments."""

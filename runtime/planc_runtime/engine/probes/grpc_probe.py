@@ -13,9 +13,9 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed
 from planc_runtime.engine.nodes.template_rendering import plain
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.builtin_functions import host_and_port
-from planc_runtime.plan.requests import ProtocolRequest
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.requests import ProtocolRequest
+from planc_runtime.plan.functions.builtin_functions import host_and_port
+from planc_runtime.plan.values.scope import Scope
 
 
 def describe_call(request: ProtocolRequest) -> str:

@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 from dataclasses import dataclass
 
-from planc_runtime.clients.http_body import fields_of
+from planc_runtime.clients.http.body import fields_of
 from planc_runtime.clients.request_text import step_exchange
 from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -17,8 +17,8 @@ from planc_runtime.engine.probes.readiness import PAUSE, Readiness
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import NotSupported, PlancError
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed
-from planc_runtime.plan.excerpts import redacted
-from planc_runtime.plan.requests import Command, Http, Request, TcpOpen
+from planc_runtime.plan.declarations.requests import Command, Http, Request, TcpOpen
+from planc_runtime.plan.values.excerpts import redacted
 
 TIMEOUT = 60.0
 """Seconds after which a hook is abandoned."""

@@ -25,7 +25,7 @@ from planc_runtime.interfaces.backend import CanExec, ControlsWriteBack, HostCom
 from planc_runtime.interfaces.exact_json import parse_json
 from planc_runtime.interfaces.node_commands import MAX_OUTPUT, NodeCommand, RunsInNodes, Unmeasured
 from planc_runtime.interfaces.targets import InjectsThroughHooks
-from planc_runtime.plan.requests import Command
+from planc_runtime.plan.declarations.requests import Command
 from planc_vocabulary.rolled_back import FLUSH
 
 if TYPE_CHECKING:
@@ -160,7 +160,7 @@ async def run_locally(
     argv: tuple[str, ...], folder: Path | None = None, *, is_measured: bool = True
 ) -> dict[str, Any]:
     """Run a program on the host of the current context. See `run_on_node`."""
-    from planc_runtime.clients.command_transport import run
+    from planc_runtime.clients.programs.command_transport import run
 
     try:
         return await run(argv, folder=folder, is_measured=is_measured)

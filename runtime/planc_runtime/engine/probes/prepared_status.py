@@ -8,17 +8,17 @@ from __future__ import annotations
 
 from typing import Any
 
-from planc_runtime.clients.http_body import fields_of
-from planc_runtime.clients.http_parser import HttpResponse
-from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.http.body import fields_of
+from planc_runtime.clients.http.parser import HttpResponse
+from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.engine.nodes.http_request_builder import build_request
-from planc_runtime.plan.compiled_expr import compile_unguarded
-from planc_runtime.plan.entities import Service
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import Var, value_of
-from planc_runtime.plan.free_names import free_names
-from planc_runtime.plan.requests import Http
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Service
+from planc_runtime.plan.declarations.requests import Http
+from planc_runtime.plan.expressions.compiled_expr import compile_unguarded
+from planc_runtime.plan.expressions.expr import Var, value_of
+from planc_runtime.plan.expressions.free_names import free_names
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.scope import Scope
 
 UNUSUAL: Any = sentinel("UNUSUAL")
 _JSON = frozenset({"json"})

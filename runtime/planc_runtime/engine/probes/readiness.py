@@ -12,7 +12,7 @@ from typing import Any
 from planc_host.polling import poll_async
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_hints import suggest_fix
-from planc_runtime.clients.http_body import fields_of
+from planc_runtime.clients.http.body import fields_of
 from planc_runtime.engine.nodes.http_request_builder import describe_request, quoted
 from planc_runtime.engine.nodes.log_tail import excerpt, first_error, read_end
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -32,14 +32,8 @@ from planc_runtime.errors import CannotRun, StartTimedOut, StepFailed
 from planc_runtime.interfaces.backend import ReportsListeners, World
 from planc_runtime.interfaces.external_nodes import PodNode
 from planc_runtime.interfaces.images import HasImageReadiness, ImageProgress
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port
-from planc_runtime.plan.entities import Ready
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.excerpts import long_excerpt
-from planc_runtime.plan.expr import Var, describe, subexpressions, value_of
-from planc_runtime.plan.patterns import python_pattern
-from planc_runtime.plan.requests import (
+from planc_runtime.plan.declarations.entities import Ready
+from planc_runtime.plan.declarations.requests import (
     AnyPortOpen,
     Command,
     Http,
@@ -48,7 +42,13 @@ from planc_runtime.plan.requests import (
     Python,
     TcpOpen,
 )
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.expressions.expr import Var, describe, subexpressions, value_of
+from planc_runtime.plan.functions.builtin_functions import endpoint_of, host_and_port
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.excerpts import long_excerpt
+from planc_runtime.plan.values.patterns import python_pattern
+from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.additions import Added
 from planc_vocabulary.grpc_statuses import HEALTH_CHECK
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, Protocol
 
-from planc_runtime.clients.http_body import fields_of
+from planc_runtime.clients.http.body import fields_of
 from planc_runtime.engine.nodes.http_request_builder import build_request, describe_request, quoted
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import HttpResponse, ProbeFailed
@@ -21,14 +21,14 @@ from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, PlancError, StepFailed
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.entities import Service
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import Var, describe, subexpressions, value_of
-from planc_runtime.plan.free_names import free_names
-from planc_runtime.plan.requests import Command, Http, ProtocolRequest, Python
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.undecodable_body import Undecodable
+from planc_runtime.plan.declarations.entities import Service
+from planc_runtime.plan.declarations.requests import Command, Http, ProtocolRequest, Python
+from planc_runtime.plan.expressions.expr import Var, describe, subexpressions, value_of
+from planc_runtime.plan.expressions.free_names import free_names
+from planc_runtime.plan.expressions.undecodable_body import Undecodable
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.additions import Added
 
 STATUS_TIMEOUT = 1.0

@@ -31,8 +31,8 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.strategy import Extension
 from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.history.verdict import Concern
-from planc_runtime.plan.entities import Client, Workload
-from planc_runtime.plan.flows import Flow
+from planc_runtime.plan.declarations.entities import Client, Workload
+from planc_runtime.plan.declarations.flows import Flow
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.implied_checks import WORKS_AGAIN
 from planc_vocabulary.recovery_exemptions import SYNC_IN_DOUBT, Checked
@@ -99,9 +99,9 @@ class Circumstances:
 
     def leave_unchecked(self, situation: Situation, subject: str) -> None:
         """Record that a check is left out. None may be left out without this."""
-        docket, entry = self.recorder.docket, Unchecked(subject, situation)
-        if entry not in docket.record.all(Unchecked):
-            docket.append(entry)
+        run_results, entry = self.recorder.run_results, Unchecked(subject, situation)
+        if entry not in run_results.record.all(Unchecked):
+            run_results.append(entry)
 
     def skips(self, situation: Situation, subject: str) -> bool:
         """Return whether the judge has no use for a check, which is then left out."""
@@ -113,7 +113,7 @@ class Circumstances:
         recorder, line = self.recorder, str(locate_scenario(self.config.declaration))
         part = recorder.part.title if recorder.part else None
         heading = Heading(line, WORKS_AGAIN.name, Concern.LIVENESS, part=part)
-        recorder.publish(recorder.docket.sight(heading, outage, self.phases.now()), None)
+        recorder.publish(recorder.run_results.sight(heading, outage, self.phases.now()), None)
 
     def of_nodes(
         self, nodes: Sequence[ClusterNode], checked: Checked, *, with_workers: bool = False

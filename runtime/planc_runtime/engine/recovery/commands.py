@@ -1,4 +1,4 @@
-"""The recovery of test commands, which an optional part checks once such a command has run."""
+"""The recovery of test commands, which `suites` checks once such a command has run."""
 
 from __future__ import annotations
 

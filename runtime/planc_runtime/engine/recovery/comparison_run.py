@@ -21,19 +21,19 @@ from planc_runtime.engine.recovery.tolerance import MOST, ONE_SUCCESS
 from planc_runtime.engine.scenario_config import Refusal, RefusedLoad
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.injector import FaultInjector
-from planc_runtime.faults.statement_completion_tracker import Entry
+from planc_runtime.faults.statement_completion_tracker import StatementOccurrence
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.actions import Action, Fault
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
+from planc_runtime.plan.statements.actions import Action, Fault
 
 
 class FaultlessInjector(FaultInjector):
     """An injector that executes only steps, and the starts of nodes."""
 
-    async def perform(self, action: Action, entry: Entry | None = None) -> None:
+    async def perform(self, action: Action, entry: StatementOccurrence | None = None) -> None:
         if not isinstance(action, Fault) or action.kind == "start":
             # A step may wait for the effect of a fault, which must not end the load.
             with suppress(StepFailed):

@@ -17,7 +17,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import REQUEST, kind_of, verb_of
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import KEY_MISSING
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
 
 _FINAL = "final_read"
 

@@ -33,9 +33,9 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import STOPPED_AT, verb_of
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.expr import describe
-from planc_runtime.plan.flows import FlowExpect
+from planc_runtime.plan.declarations.entities import Workload
+from planc_runtime.plan.declarations.flows import FlowExpect
+from planc_runtime.plan.expressions.expr import describe
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.recovery_exemptions import Checked
 

@@ -47,7 +47,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import is_probe
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
 from planc_vocabulary.scenario_runs import Run
 
 _Finding = tuple[Suspect, Unserved]

@@ -38,7 +38,7 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.history.operation_kinds import count_requests
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
 from planc_vocabulary.additions import Added
 from planc_vocabulary.recovery_exemptions import Checked
 from planc_vocabulary.result_kinds import NODE, OPERATION

@@ -23,7 +23,7 @@ from planc_runtime.engine.recovery.lasting_errors import LastingErrors
 from planc_runtime.engine.recovery.suspects import answers_to, is_served, requests_by_operation
 from planc_runtime.engine.recovery.tolerance import FEWEST
 from planc_runtime.history.operation import Operation
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.recovery_exemptions import REMOVING
 

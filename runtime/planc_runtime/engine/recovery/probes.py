@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from planc_runtime.clients.routing import MISDIRECTED
+from planc_runtime.clients.routing.router import MISDIRECTED
 from planc_runtime.engine.clients.answers import Answer, answer_of, may_block
 from planc_runtime.engine.clients.sent_operations import is_unauthorized
 from planc_runtime.engine.nodes.node import ClusterNode

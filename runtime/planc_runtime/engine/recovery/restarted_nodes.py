@@ -25,7 +25,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import UNANSWERED
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
 from planc_runtime.results.summary import Reached
 from planc_vocabulary.faults import DAMAGING, HEALED_BY_START, VERSION_CHANGES
 

@@ -27,7 +27,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.operation_kinds import REPEATED
 from planc_runtime.interfaces.client import Reply
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
 from planc_vocabulary.additions import Added
 
 

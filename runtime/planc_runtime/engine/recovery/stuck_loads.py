@@ -18,7 +18,7 @@ from planc_runtime.engine.recovery.lasting_errors import LastingErrors
 from planc_runtime.engine.recovery.probes import Outage
 from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, requests_by_operation
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
 from planc_vocabulary.implied_checks import NOT_STUCK, Has
 from planc_vocabulary.scenario_runs import Run
 

@@ -37,7 +37,7 @@ from planc_runtime.history.operation_kinds import REQUEST, kind_of
 from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
 
 _MOST_TERMS = 2
 """How often a node may become the leader in a load without faults."""
@@ -177,7 +177,7 @@ class LoadEnding:
     def _needs_success(self, name: str, requests: Sequence[Operation]) -> bool:
         """Return whether a change was rarely declined, both before the faults and until it stopped.
 
-        Conflicts that grow by degrees, as when seats sell out, are the work of the load.
+        Conflicts that grow by degrees, as when tickets sell out, are the work of the load.
         """
         client = self.workload.client
         if is_read_only(client, name) or depends_on_state(client, name):

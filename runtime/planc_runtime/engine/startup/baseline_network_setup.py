@@ -14,7 +14,7 @@ from planc_runtime.errors import NotSupported
 from planc_runtime.faults.link_faults import both_ways
 from planc_runtime.interfaces.backend import HasLinks, ReportsMissing, World
 from planc_runtime.interfaces.fault_rules import LinkRule
-from planc_runtime.plan.entities import Cluster, NormalLinks
+from planc_runtime.plan.declarations.entities import Cluster, NormalLinks
 
 
 async def apply_normal_links(

@@ -31,10 +31,10 @@ from planc_runtime.engine.startup.withheld_builds import (
 )
 from planc_runtime.errors import BuildFailed
 from planc_runtime.interfaces.node import Launch
-from planc_runtime.plan.compound_expr import Text
-from planc_runtime.plan.entities import Service
-from planc_runtime.plan.excerpts import redacted
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Service
+from planc_runtime.plan.expressions.compound_expr import Text
+from planc_runtime.plan.values.excerpts import redacted
+from planc_runtime.plan.values.scope import Scope
 
 _SHOWN_LINES = 15
 """From each end of the output: a compiler's first error matters most, and a build tool's last."""

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from planc_host import project_environment
 from planc_host.text_sanitizer import strip_escapes
 from planc_runtime.engine.monitor.unexpected_exits import describe_exit
-from planc_runtime.plan.excerpts import redacted
+from planc_runtime.plan.values.excerpts import redacted
 
 _TIMEOUT = 1200
 """Well below the time after which a hunt reports a run that does not end as a finding."""

@@ -16,12 +16,12 @@ from planc_runtime.engine.state.eval_context import STEP_NAMES
 from planc_runtime.errors import CannotRun, StartTimedOut, StepFailed
 from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.interfaces.exchange import examples_in
-from planc_runtime.plan.actions import Action
-from planc_runtime.plan.entities import Cluster
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import NamedValue
-from planc_runtime.plan.lifecycle_settings import Dependency
-from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.declarations.entities import Cluster
+from planc_runtime.plan.declarations.lifecycle_settings import Dependency
+from planc_runtime.plan.expressions.expr import NamedValue
+from planc_runtime.plan.statements.actions import Action
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.nodeset import NodeSet
 from planc_runtime.results.failure_text import exchange_rows
 
 AFTER_READY_TIMEOUT = 600.0

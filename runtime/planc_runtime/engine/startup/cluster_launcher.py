@@ -24,7 +24,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.interfaces.external_nodes import PreparesReadyNodes
-from planc_runtime.plan.entities import Cluster
+from planc_runtime.plan.declarations.entities import Cluster
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from planc_runtime.engine.nodes.program_lookup import program_of
 from planc_runtime.interfaces.node import Launch
-from planc_runtime.plan.entities import Service
+from planc_runtime.plan.declarations.entities import Service
 
 PACKAGE_MANAGERS = ("npm", "npx", "pnpm", "yarn", "bun")
 _WORD = re.compile(r"""[^\s'"`=:;,&|()<>]+""")

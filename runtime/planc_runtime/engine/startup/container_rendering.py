@@ -11,8 +11,8 @@ from typing import Any
 
 from planc_runtime.engine.nodes.template_rendering import render_argv, render_template
 from planc_runtime.interfaces.container import Build, Container, Mount
-from planc_runtime.plan.expr import Expr
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.expressions.expr import Expr
+from planc_runtime.plan.values.scope import Scope
 
 _NOT_A_PATH = re.compile(r"[a-z-]+://|git@|service:|env:")
 """The start of a remote build context, an image, another service or a variable."""

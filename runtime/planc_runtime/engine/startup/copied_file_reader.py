@@ -11,7 +11,7 @@ from typing import NamedTuple
 from planc_host import bundled_libraries
 from planc_host.output_folders import is_report_directory
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.entities import Service
+from planc_runtime.plan.declarations.entities import Service
 
 _NOT_COPIED = (".git", ".planc", "__pycache__")
 _MAX_FOLDER_MB = 100

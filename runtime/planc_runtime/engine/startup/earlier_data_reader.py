@@ -14,8 +14,8 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.entities import Client, Cluster, Workload
-from planc_runtime.plan.library_loader import declared
+from planc_runtime.plan.declarations.entities import Client, Cluster, Workload
+from planc_runtime.plan.modules.library_loader import declared
 from planc_vocabulary.additions import Added
 
 _TIMEOUT = 30.0

@@ -9,7 +9,7 @@ from planc_formats.env_files import BadEnvFile, assignments, expanded, read_text
 from planc_host.secret_variables import candidates_in_file, credentials_of_variables, secrets_among
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.entities import Service
+from planc_runtime.plan.declarations.entities import Service
 from planc_runtime.results.known_secrets import SECRETS
 
 

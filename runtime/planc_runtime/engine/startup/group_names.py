@@ -11,7 +11,7 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.faults.capability_checks import require
 from planc_runtime.interfaces.backend import MovesNames, ReportsMissing, ServesNames
-from planc_runtime.plan.entities import Cluster
+from planc_runtime.plan.declarations.entities import Cluster
 
 DNS_PORT = 53
 

@@ -39,11 +39,11 @@ from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.images import PreparesContainers
 from planc_runtime.interfaces.node import Launch, NodeInfo, Peer, Placement, Sandbox, StopPolicy
 from planc_runtime.interfaces.targets import InjectsThroughHooks
-from planc_runtime.lanes import leave_lane
-from planc_runtime.plan.entities import Cluster, PlantedBug, Service
-from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.lifecycle_settings import Args
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Cluster, PlantedBug, Service
+from planc_runtime.plan.declarations.lifecycle_settings import Args
+from planc_runtime.plan.expressions.expr import value_of
+from planc_runtime.plan.values.scope import Scope
+from planc_runtime.session.lanes import leave_lane
 
 
 @dataclass(frozen=True, slots=True)

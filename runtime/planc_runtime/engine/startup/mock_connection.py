@@ -11,10 +11,10 @@ from urllib.parse import quote
 
 import h11
 
-from planc_runtime.clients.http_body import fields_of
-from planc_runtime.clients.http_parser import HttpResponse
+from planc_runtime.clients.http.body import fields_of
+from planc_runtime.clients.http.parser import HttpResponse
 from planc_runtime.interfaces.http_headers import Headers
-from planc_runtime.plan.undecodable_body import Undecodable
+from planc_runtime.plan.expressions.undecodable_body import Undecodable
 from planc_vocabulary.limits import REPLY_SIZE
 
 _MAX_HEAD_BYTES = 64 * 1024

@@ -15,8 +15,8 @@ import h11
 from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.startup.mock_connection import MockConnection, target_of
-from planc_runtime.plan.builtin_functions import host_and_port, uses_tls
-from planc_runtime.plan.entities import Forwarding
+from planc_runtime.plan.declarations.entities import Forwarding
+from planc_runtime.plan.functions.builtin_functions import host_and_port, uses_tls
 from planc_vocabulary.port_selection import having_port
 
 _HOP_BY_HOP = frozenset({b"connection", b"keep-alive", b"proxy-connection", b"te", b"upgrade"})

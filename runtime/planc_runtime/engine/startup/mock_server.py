@@ -46,11 +46,11 @@ from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import NodeState
-from planc_runtime.plan.entities import Forwarding, Mock, MockReply, MockRoute
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.nodeset import Requests
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Forwarding, Mock, MockReply, MockRoute
+from planc_runtime.plan.expressions.expr import value_of
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.nodeset import Requests
+from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.route_paths import parameters_in
 
 PORT = 8080

@@ -20,10 +20,10 @@ from planc_runtime.interfaces.external_nodes import AttachesClusters, DeploysRel
 from planc_runtime.interfaces.images import SharesNetworks
 from planc_runtime.interfaces.node import Node, Placement
 from planc_runtime.interfaces.targets import InjectsThroughHooks
-from planc_runtime.plan.entities import Cluster, Nodes
-from planc_runtime.plan.expr import ErrorExpr
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.plan.declarations.entities import Cluster, Nodes
+from planc_runtime.plan.expressions.expr import ErrorExpr
+from planc_runtime.plan.values.scope import Scope
+from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
 
 
@@ -138,8 +138,8 @@ class NodePlacer:
         return [created[machine] for machine in machines]
 
     def _prepare_sandbox(self, machine: str) -> None:
+        from planc_runtime.backend_support.sandbox_request import Gaps
         from planc_runtime.interfaces.sandboxes import HasSandbox
-        from planc_runtime.sandbox_request import Gaps
 
         if not isinstance(world := self.topology.world, HasSandbox):
             return

@@ -26,9 +26,9 @@ from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, StartTimedOut, StepFailed
 from planc_runtime.interfaces.backend import HasImages
 from planc_runtime.interfaces.node_commands import Unmeasured
-from planc_runtime.plan.excerpts import excerpt, long_excerpt
-from planc_runtime.plan.lifecycle_settings import Dependency
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.lifecycle_settings import Dependency
+from planc_runtime.plan.values.excerpts import excerpt, long_excerpt
+from planc_runtime.plan.values.scope import Scope
 
 if TYPE_CHECKING:
     from planc_runtime.engine.startup.setup_sharing import SetupSharing

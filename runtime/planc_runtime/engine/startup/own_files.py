@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-from planc_runtime.project_settings import FILES, read_settings
+from planc_runtime.session.project_settings import FILES, read_settings
 
 
 class OwnFiles:

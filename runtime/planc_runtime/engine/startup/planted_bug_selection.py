@@ -7,10 +7,10 @@ from typing import Any
 
 from planc_runtime.engine.nodes.template_rendering import plain
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.compound_expr import Text
-from planc_runtime.plan.entities import PlantedBug, Service
-from planc_runtime.plan.expr import describe
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import PlantedBug, Service
+from planc_runtime.plan.expressions.compound_expr import Text
+from planc_runtime.plan.expressions.expr import describe
+from planc_runtime.plan.values.scope import Scope
 
 
 def planted(service: Service, wanted: Sequence[str]) -> PlantedBug | None:

@@ -36,7 +36,7 @@ def add_remarks(recorder: Recorder, topology: Topology, config: ScenarioConfig) 
     tree = SourceTree(config.root)
     with config.builds.own_reads():
         recorder.description.old_programs = list(_old_programs(nodes, tree))
-    recorder.docket.remark(*recorder.description.old_programs, leads=True)
+    recorder.run_results.remark(*recorder.description.old_programs, leads=True)
     recorder.remark(*of_setups, *_programs_of_wheels(nodes, config.root))
 
 

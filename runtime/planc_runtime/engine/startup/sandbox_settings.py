@@ -9,7 +9,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.program_lookup import runs_from_image
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.node import Sandbox
-from planc_runtime.plan.entities import Service
+from planc_runtime.plan.declarations.entities import Service
 
 
 def sandbox_of(

@@ -11,6 +11,12 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from planc_host.output_folders import BUILD_OUTPUTS, repository_of
+from planc_runtime.backend_support.sandbox_request import (
+    LAUNCHER,
+    SERVERS_VARIABLE,
+    SandboxRequest,
+    find_gaps,
+)
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.nodes.template_rendering import render_template
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -18,9 +24,8 @@ from planc_runtime.engine.startup.build_process import BuildResult, run_build
 from planc_runtime.engine.startup.env_file_reader import variables_from_files
 from planc_runtime.engine.startup.withheld_builds import Stores
 from planc_runtime.errors import PlancError
-from planc_runtime.plan.entities import Service
-from planc_runtime.plan.scope import Scope
-from planc_runtime.sandbox_request import LAUNCHER, SERVERS_VARIABLE, SandboxRequest, find_gaps
+from planc_runtime.plan.declarations.entities import Service
+from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.phrases import first_few
 
 _LIMITS = f"""

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping, Sequence, Set
 from typing import Any
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.entities import Cluster, Forwarding, Mock
-from planc_runtime.plan.expr import Expr
-from planc_runtime.plan.lifecycle_settings import Dependency
+from planc_runtime.plan.declarations.entities import Cluster, Forwarding, Mock
+from planc_runtime.plan.declarations.lifecycle_settings import Dependency
+from planc_runtime.plan.expressions.expr import Expr
 
 
 def clusters_in(thing: Any) -> frozenset[str]:

@@ -15,9 +15,9 @@ from planc_runtime.engine.nodes.template_rendering import (
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.planted_bug_selection import parameters, planted
 from planc_runtime.interfaces.targets import POD_VARIABLES, ClusterTarget, Release
-from planc_runtime.plan.entities import Cluster
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Cluster
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.scope import Scope
 
 
 def render_target(

@@ -15,8 +15,8 @@ from planc_host.platform_support import LINUX, host_system
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.build_watch import key_of, place_of
 from planc_runtime.errors import BuildFailed, OldOutputUsed
-from planc_runtime.plan.entities import Client
-from planc_runtime.plan.library_loader import declared
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.modules.library_loader import declared
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_vocabulary.scenario_facts import Feature
 lazy from planc_host.file_view.withheld import WithheldChanges, compiled_forms

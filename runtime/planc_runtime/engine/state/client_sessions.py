@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from planc_runtime.history.history import History
 from planc_runtime.history.session_links import SessionLinks
 from planc_runtime.interfaces.reply_class import REFUSED
-from planc_runtime.plan.entities import Client, Workload
+from planc_runtime.plan.declarations.entities import Client, Workload
 
 
 def session_links(history: History, workloads: Iterable[Workload]) -> SessionLinks:

@@ -8,8 +8,8 @@ from typing import Any, cast
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.node_observation_history import Observations
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.nodeset import NodeSet, field_of
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.nodeset import NodeSet, field_of
 
 Reader = Callable[..., Awaitable[Any]]
 """A function that fetches a value which is not observed continuously, such as a metric."""

@@ -6,8 +6,8 @@ import sys
 from contextlib import suppress
 from types import FrameType
 
-from planc_runtime.plan.expr import NamedValue
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.expressions.expr import NamedValue
+from planc_runtime.plan.values.scope import Scope
 
 
 def with_plain_values(frame: FrameType) -> FrameType:

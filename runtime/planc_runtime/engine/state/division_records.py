@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from math import inf
 
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
 
 
 @dataclass(slots=True)

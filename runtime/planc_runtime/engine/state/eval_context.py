@@ -14,12 +14,12 @@ from typing import Any
 
 from planc_runtime.engine.state.cluster_view import ClusterView, Reader
 from planc_runtime.history.history import History
-from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.expectations import COLLECTORS, WORKLOADS
-from planc_runtime.plan.expr import AsyncExpr, Expr, subexpressions
-from planc_runtime.plan.nodeset import NodeView
-from planc_runtime.plan.scope import LazyRandom, Scope
-from planc_runtime.plan.status_reads import StatusRead, parts_of, status_reads
+from planc_runtime.plan.declarations.entities import Workload
+from planc_runtime.plan.expressions.expr import AsyncExpr, Expr, subexpressions
+from planc_runtime.plan.statements.expectations import COLLECTORS, WORKLOADS
+from planc_runtime.plan.statements.status_reads import StatusRead, parts_of, status_reads
+from planc_runtime.plan.values.nodeset import NodeView
+from planc_runtime.plan.values.scope import LazyRandom, Scope
 
 STEP_NAMES: ContextVar[Mapping[str, Any]] = ContextVar("planc_names", default=frozendict())
 """Additional variables of the steps in the current task, such as `peers` in `after ready`."""

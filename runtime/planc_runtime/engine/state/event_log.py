@@ -13,7 +13,7 @@ from typing import IO, Any
 
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.history.jsonl import SURROGATE_ERRORS
-from planc_runtime.plan.value_formatting import as_text
+from planc_runtime.plan.values.value_formatting import as_text
 from planc_vocabulary.format_versions import EVENTS
 
 

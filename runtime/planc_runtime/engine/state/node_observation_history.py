@@ -16,8 +16,8 @@ from typing import Any
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.state.notifier import Notifier
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.nodeset import NodeSet, NodeView, field_of
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.nodeset import NodeSet, NodeView, field_of
 
 STARTING = 5.0
 """Seconds after its start in which a node need not report a status."""

@@ -12,7 +12,7 @@ from planc_runtime.engine.state.server_errors import ServerErrors
 from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
-from planc_runtime.plan.entities import Client, Workload
+from planc_runtime.plan.declarations.entities import Client, Workload
 from planc_runtime.workloads.spec import Grants
 from planc_runtime.workloads.unique_counter import UniqueCounter
 

@@ -12,11 +12,11 @@ from pathlib import PurePosixPath
 from types import FrameType
 from typing import Any
 
-from planc_runtime.backend_support.seat import Seat
+from planc_runtime.backend_support.tenancy import Tenancy
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.judge.dispatch import judge_observed
-from planc_runtime.engine.judge.docket import Docket
 from planc_runtime.engine.judge.findings import Finding
+from planc_runtime.engine.judge.run_results import RunResults
 from planc_runtime.engine.record.claims import Claim, Heading, Observed, Seen, Strength
 from planc_runtime.engine.record.entries import Doubted, SeenAgain, Stated
 from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
@@ -25,8 +25,8 @@ from planc_runtime.engine.state.notifier import Notifier
 from planc_runtime.engine.state.run_notes import UNMEASURED, Accounts, Description, RunNotes
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.history.verdict import Concern, Result, Verdict
-from planc_runtime.plan.evaluation_errors import Undecided
 from planc_runtime.plan.location import MarkedLocation, SourceLocation
+from planc_runtime.plan.values.evaluation_errors import Undecided
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import (
     NO_UNEXPECTED_EXIT,
@@ -35,7 +35,7 @@ from planc_runtime.results.summary import (
     Reason,
     ScenarioSummary,
 )
-from planc_runtime.session_request import ANY_CHECK
+from planc_runtime.session.request import ANY_CHECK
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 
@@ -81,8 +81,8 @@ class Recorder:
         self._announced: set[tuple[str, str]] = set()
 
     @property
-    def docket(self) -> Docket:
-        return self.notes.docket
+    def run_results(self) -> RunResults:
+        return self.notes.run_results
 
     @property
     def accounts(self) -> Accounts:
@@ -95,14 +95,14 @@ class Recorder:
     @property
     def results(self) -> list[ExpectationSummary]:
         """The results so far. The summary gets them when the run has ended."""
-        return [each.shown for each in self.docket.findings]
+        return [each.shown for each in self.run_results.findings]
 
     @contextmanager
     def off_the_record(self) -> Iterator[None]:
         """Keep what happens in the block out of the scenario's events and its summary."""
         kept = self.summary, self.notes
         self.summary = self.summary.model_copy(deep=True)
-        self.notes = RunNotes(self.docket.aside())
+        self.notes = RunNotes(self.run_results.aside())
         self.is_recording = False
         try:
             yield
@@ -153,7 +153,7 @@ class Recorder:
 
     def emit_step(self, location: SourceLocation | None, text: str) -> None:
         line = str(self.config.line(location))
-        self.notes.results_before.setdefault(line, self.docket.next_number)
+        self.notes.results_before.setdefault(line, self.run_results.next_number)
         self.emit("step", line=line, text=text)
 
     def emit_look(self, location: SourceLocation | None, text: str) -> None:
@@ -210,7 +210,7 @@ class Recorder:
         if listener is None or not self.counts_failures or (line, text) in self._announced:
             return
         self._announced.add((line, text))
-        is_evicted = Seat.current is not None and Seat.current.eviction is not None
+        is_evicted = Tenancy.current is not None and Tenancy.current.eviction is not None
         if not is_evicted and self.notes.claims.get(line) is not Strength.WITNESS:
             listener({"kind": "failing", "line": line, "text": text, "measured": measured})
 
@@ -220,7 +220,7 @@ class Recorder:
 
     def remark(self, *texts: str) -> None:
         """Add the remarks that the run does not have yet."""
-        self.docket.remark(*texts)
+        self.run_results.remark(*texts)
 
     def close(self) -> None:
         self._events.close()
@@ -289,8 +289,10 @@ class Recorder:
         """State a claim that contains all its evidence, and return its result."""
         number = self.state(location, text, claim, concern, is_block=is_block)
         if not isinstance(claim, Observed):
-            self.docket.record.note(replace(self.docket.record.progress, now=self._events.now()))
-            self.docket.examine(number)
+            self.run_results.record.note(
+                replace(self.run_results.record.progress, now=self._events.now())
+            )
+            self.run_results.examine(number)
         return self.publish(number, location)
 
     def record_expectation(
@@ -320,17 +322,17 @@ class Recorder:
     def see_again(self, number: int, location: SourceLocation | None, claim: Observed) -> None:
         """Record what a later look has found against a line that has passed."""
         if self.has_passed(number) and judge_observed(claim).result is not Result.PASSED:
-            self.docket.append(SeenAgain(number, claim, self._events.now()))
+            self.run_results.append(SeenAgain(number, claim, self._events.now()))
             self.publish(number, location)
 
     def has_passed(self, number: int) -> bool:
         """A claim that a search has withdrawn has not."""
-        finding = self.docket.finding(number)
+        finding = self.run_results.finding(number)
         return finding is not None and finding.result is Result.PASSED
 
     def doubt(self, reason: Reason) -> None:
         """Record something besides a claim that keeps the run from passing."""
-        self.docket.append(Doubted(reason))
+        self.run_results.append(Doubted(reason))
 
     @property
     def is_scenario_marked(self) -> bool:
@@ -345,7 +347,7 @@ class Recorder:
 
     @property
     def has_failed(self) -> bool:
-        return self.docket.has_failure
+        return self.run_results.has_failure
 
     @property
     def is_decided(self) -> bool:
@@ -369,14 +371,14 @@ class Recorder:
     def _state(
         self, line: str, text: str, claim: Claim, concern: Concern, marked: SourceLocation | None
     ) -> int:
-        part, number = self.part.title if self.part else None, self.docket.new_number()
+        part, number = self.part.title if self.part else None, self.run_results.new_number()
         heading = Heading(line, text, concern, self.known_bug_at(marked), part)
-        self.docket.append(Stated(number, heading, claim, self._events.now()))
+        self.run_results.append(Stated(number, heading, claim, self._events.now()))
         return number
 
     def publish(self, number: int, location: SourceLocation | None) -> Finding:
         """Tell everybody of a result that is new, and return it."""
-        finding = self.docket.finding(number)
+        finding = self.run_results.finding(number)
         assert finding is not None
         line, text, verdict = finding.heading.line, finding.heading.text, finding.verdict
         self.has_failed_since_fault |= verdict.result is Result.FAILED and self.is_recording
@@ -389,8 +391,12 @@ class Recorder:
             self._announce(line, text, verdict.measured)
             # An evicted simulation is repeated with the same history, so it loses no finding.
             is_real = not traits_of(self.config.options.backend).simulated
-            if finding.heading.concern is Concern.SAFETY and Seat.current is not None and is_real:
-                Seat.current.note_violation()
+            if (
+                finding.heading.concern is Concern.SAFETY
+                and Tenancy.current is not None
+                and is_real
+            ):
+                Tenancy.current.note_violation()
             self.check_failed(location)
         if self.config.options.debug and result is Result.FAILED and not self.quiet:
             self._debug_here(f"{line}: {text}: {verdict.measured}")
@@ -417,7 +423,7 @@ class Recorder:
 
 def _open_debugger(frame: FrameType, message: str) -> None:
     # Imported late, because few runs have a debugger.
-    from planc_runtime.debugger import inspect_frame
     from planc_runtime.engine.state.debugger_frame import with_plain_values
+    from planc_runtime.session.debugger import inspect_frame
 
     inspect_frame(with_plain_values(frame), f"planc: {message}; c goes on, q ends the run")

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field
 
-from planc_runtime.engine.judge.docket import Docket
+from planc_runtime.engine.judge.run_results import RunResults
 from planc_runtime.engine.record.claims import Strength
 from planc_runtime.engine.record.entries import Comparable
 from planc_runtime.engine.scenario_config import Refusal, RefusedLoad
@@ -98,7 +98,7 @@ class Accounts:
 
 @dataclass(slots=True)
 class RunNotes:
-    docket: Docket = field(default_factory=Docket)
+    run_results: RunResults = field(default_factory=RunResults)
     accounts: Accounts = field(default_factory=Accounts)
     claims: dict[str, Strength] = field(default_factory=dict)
     """The strength of each `expect`, by its line."""
@@ -156,7 +156,7 @@ class RunNotes:
 
     @property
     def ending(self) -> Ending:
-        return self.docket.ending
+        return self.run_results.ending
 
     def comparable(self) -> Comparable:
         """Return what the record must have, so that a stored run can be joined with the other."""

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.windows import Intervals, Timeline
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
 from planc_runtime.workloads import LoadStats
 
 if TYPE_CHECKING:

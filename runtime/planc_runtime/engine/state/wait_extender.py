@@ -69,7 +69,9 @@ class WaitExtender:
 
     def mention(self, subject: str, bound: float, extension: Extension) -> None:
         """Record that the scenario went on after a wait that ended only in its extension."""
-        self.recorder.docket.append(LateWait(subject, bound, extension.elapsed, extension.cause))
+        self.recorder.run_results.append(
+            LateWait(subject, bound, extension.elapsed, extension.cause)
+        )
 
     async def _repeat(
         self,

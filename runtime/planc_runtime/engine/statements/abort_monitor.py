@@ -16,11 +16,11 @@ from planc_runtime.engine.temporal_condition_evaluator import Conditions, eviden
 from planc_runtime.errors import Aborted, Inconclusive, PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults, uninterruptible
 from planc_runtime.history.verdict import Concern, Result, Verdict
-from planc_runtime.plan.call_conditions import CallCondition
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expectations import Measure, has_measure
-from planc_runtime.plan.expr import Binary, describe, value_of
+from planc_runtime.plan.expressions.call_conditions import CallCondition
+from planc_runtime.plan.expressions.expr import Binary, describe, value_of
 from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.statements.expectations import Measure, has_measure
+from planc_runtime.plan.values.evaluation_errors import Missing
 
 if TYPE_CHECKING:
     from planc_runtime.engine.watches.measure_values import MeasureValues

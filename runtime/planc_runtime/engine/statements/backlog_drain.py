@@ -21,7 +21,7 @@ from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import count_requests
 from planc_runtime.interfaces.reply_class import OUT_OF_TIME
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
 from planc_vocabulary.additions import Added
 
 LIMIT = 30.0

@@ -27,9 +27,9 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.text_conversion import scalar_text
 from planc_runtime.interfaces.unit_formatting import show_literal
-from planc_runtime.plan.expr import Expr, NamedValue, describe, value_of
+from planc_runtime.plan.expressions.expr import Expr, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation, marked
-from planc_runtime.plan.ranges import Range
+from planc_runtime.plan.values.ranges import Range
 from planc_runtime.results.summary import ExpectationSummary, Reason, known_bugs_of
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -106,7 +106,7 @@ class LargestSearch(AsyncIterator[Expr]):
         self._first_workload = len(self._phases.workloads)
         self._current_index = (self._passing_index + self._failing_index) // 2
         value = self._values[self._current_index]
-        self._first_expectation = self._recorder.docket.next_number
+        self._first_expectation = self._recorder.run_results.next_number
         self._phases.since = self._context.now()
         self._recorder.is_searching = True
         self._recorder.emit_step(self._location, f"{self._name} = {self._format_value(value)}")
@@ -114,8 +114,8 @@ class LargestSearch(AsyncIterator[Expr]):
 
     def _evaluate(self, index: int) -> bool:
         """Evaluate a trial and narrow the search. Return whether it violated a safety property."""
-        docket, lag_reason = self._recorder.docket, self._check_generators()
-        findings = docket.findings_from(self._first_expectation)
+        run_results, lag_reason = self._recorder.run_results, self._check_generators()
+        findings = run_results.findings_from(self._first_expectation)
         self._phases.since = -math.inf
         self._recorder.is_searching = False
         safety = (each for each in findings if each.heading.concern is Concern.SAFETY)
@@ -125,9 +125,9 @@ class LargestSearch(AsyncIterator[Expr]):
         decided = (each for each in invariants if each.result is not Result.INCONCLUSIVE)
         with_mark = {each.number: each.shown for each in decided if each.heading.known_bug}
         kept = (*violations, *with_mark)
-        docket.append(Withdrawn(tuple(e.number for e in findings if e.number not in kept)))
+        run_results.append(Withdrawn(tuple(e.number for e in findings if e.number not in kept)))
         label = f"at {self._name} = {self._format_value(self._values[index])}: "
-        docket.append(OfTrial(kept, label))
+        run_results.append(OfTrial(kept, label))
         results, known = [each.shown for each in findings], list(with_mark.values())
         limits = [each.shown for each in findings if each.number not in with_mark]
         self._known_bug = known_bugs_of(limits) or self._known_bug
@@ -143,11 +143,13 @@ class LargestSearch(AsyncIterator[Expr]):
 
     def _check_generators(self) -> Reason | None:
         """Return why the trial's load was too slow. The scenario does not answer for that."""
-        record = self._claims.clerk.current()
+        record = self._claims.fact_collector.current()
         blocks = MeasuredRuns.of(record).blocks
         for block in blocks:
             record.append(replace(block, lag_checked=True))
-        return next(RunDoubts(record, self._recorder.docket.findings).slow_generators(blocks), None)
+        return next(
+            RunDoubts(record, self._recorder.run_results.findings).slow_generators(blocks), None
+        )
 
     def _conclude(self) -> None:
         failing_trial = self._trials.get(self._failing_index)

@@ -23,8 +23,8 @@ from planc_runtime.engine.record.claims import (
     Seen,
     WorkloadName,
 )
-from planc_runtime.engine.state.clerk import client_facts
 from planc_runtime.engine.state.eval_context import STEP_NAMES, EvalContext
+from planc_runtime.engine.state.fact_collector import client_facts
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
@@ -36,11 +36,12 @@ from planc_runtime.engine.temporal_condition_evaluator import (
 from planc_runtime.engine.watches.log_checks import LogChecks
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
-from planc_runtime.plan.compound_expr import Both, Either, Negate
-from planc_runtime.plan.cross_service import Agrees, Appears
-from planc_runtime.plan.entities import Client, Workload
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expectations import (
+from planc_runtime.plan.declarations.entities import Client, Workload
+from planc_runtime.plan.expressions.compound_expr import Both, Either, Negate
+from planc_runtime.plan.expressions.expr import Binary, NamedValue, describe, subexpressions
+from planc_runtime.plan.modules.library_loader import declared
+from planc_runtime.plan.statements.cross_service import Agrees, Appears
+from planc_runtime.plan.statements.expectations import (
     LINE_WINDOW,
     AcknowledgedWrites,
     HistoryIs,
@@ -54,9 +55,8 @@ from planc_runtime.plan.expectations import (
     has_measure,
     placed,
 )
-from planc_runtime.plan.expr import Binary, NamedValue, describe, subexpressions
-from planc_runtime.plan.library_loader import declared
-from planc_runtime.plan.variables import Variable
+from planc_runtime.plan.statements.variables import Variable
+from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_vocabulary.implied_checks import OF_LOCKS
 
 if TYPE_CHECKING:
@@ -116,7 +116,7 @@ class ClaimBuilder:
         return await self._look(expectation, window)
 
     def _number(self) -> int:
-        return self.recorder.docket.new_number()
+        return self.recorder.run_results.new_number()
 
     @property
     def _asks_api(self) -> bool:

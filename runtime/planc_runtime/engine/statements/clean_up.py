@@ -16,10 +16,10 @@ from planc_runtime.errors import PlancError
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.faults.uninterruptible import PROTECTION, uninterruptible
-from planc_runtime.plan.actions import Action
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.sourcemap import statements_in
-from planc_runtime.plan.variables import Variable
+from planc_runtime.plan.statements.actions import Action
+from planc_runtime.plan.statements.variables import Variable
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import CleanUpSummary
 

@@ -20,20 +20,20 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.step_runner import StepRunner
-from planc_runtime.engine.statements.value_taker import ValueTaker
+from planc_runtime.engine.statements.value_evaluator import ValueEvaluator
 from planc_runtime.engine.temporal_condition_evaluator import Conditions, InvariantMonitor, evidence
 from planc_runtime.errors import Inconclusive, Overloaded, StepFailed
-from planc_runtime.plan.actions import At, Step
-from planc_runtime.plan.call_conditions import CallCondition
-from planc_runtime.plan.call_results import MultiNodeResult
-from planc_runtime.plan.compound_expr import Call
-from planc_runtime.plan.expectations import judges_load
-from planc_runtime.plan.expr import Expr, NamedValue, describe, prefetch, subexpressions
+from planc_runtime.plan.expressions.call_conditions import CallCondition
+from planc_runtime.plan.expressions.call_results import MultiNodeResult
+from planc_runtime.plan.expressions.compound_expr import Call
+from planc_runtime.plan.expressions.expr import Expr, NamedValue, describe, prefetch, subexpressions
+from planc_runtime.plan.expressions.truth import is_true
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.status_reads import status_reads
-from planc_runtime.plan.truth import is_true
-from planc_runtime.plan.value_range_checks import check_limit
-from planc_runtime.plan.variables import Assignment
+from planc_runtime.plan.statements.actions import At, Step
+from planc_runtime.plan.statements.expectations import judges_load
+from planc_runtime.plan.statements.status_reads import status_reads
+from planc_runtime.plan.statements.variables import Assignment
+from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
 
 _SHORTEST_ROUND = 0.001
@@ -61,7 +61,7 @@ class ControlFlow:
     conditions: Conditions
     steps: StepRunner
     aborts: AbortMonitor
-    values: ValueTaker
+    values: ValueEvaluator
     timeline: RunningTimeline | None = None
     invariants: list[tuple[InvariantMonitor, asyncio.Task[None]]] = field(default_factory=list)
     """The `always` and `never` that last until the scenario ends."""
@@ -74,7 +74,7 @@ class ControlFlow:
             case "abort_when":
                 await self.abort_when(step.arguments[0], step.location)
             case _:
-                earlier = self.recorder.docket.next_number
+                earlier = self.recorder.run_results.next_number
                 await self.steps.take(step, in_block=not is_alone)
                 if self.timeline is not None and step.kind in ("expect", "eventually", "stays"):
                     self.timeline.note_check(step.location, earlier, self.context.now())

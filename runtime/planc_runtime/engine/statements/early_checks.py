@@ -70,7 +70,7 @@ class EarlyChecks:
         check = self._checks.setdefault((place.line, location), _Check(scheduled))
         line, later = (
             self.recorder.line_of(location),
-            self.recorder.docket.findings_from(first_result),
+            self.recorder.run_results.findings_from(first_result),
         )
         check.claims += [each.number for each in later if each.heading.line == line]
         check.ended = now
@@ -92,6 +92,6 @@ class EarlyChecks:
         self, location: SourceLocation | None, check: _Check, fault: ActiveFault, now: float
     ) -> None:
         passes, own = tuple(filter(self.recorder.has_passed, check.claims)), fault.record
-        self.recorder.docket.append(Premature(passes, check.ended, own.name, own.start, now))
+        self.recorder.run_results.append(Premature(passes, check.ended, own.name, own.start, now))
         for number in passes:
             self.recorder.publish(number, location)

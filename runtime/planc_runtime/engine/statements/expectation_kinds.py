@@ -16,11 +16,12 @@ from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import Window
-from planc_runtime.plan.call_conditions import CallCondition
-from planc_runtime.plan.call_results import DataResult, MultiNodeResult
-from planc_runtime.plan.compound_expr import Both, Negate
-from planc_runtime.plan.cross_service import Agrees, Appears
-from planc_runtime.plan.expectations import (
+from planc_runtime.plan.expressions.call_conditions import CallCondition
+from planc_runtime.plan.expressions.call_results import DataResult, MultiNodeResult
+from planc_runtime.plan.expressions.compound_expr import Both, Negate
+from planc_runtime.plan.expressions.expr import Binary, Expr, NamedValue, Var, subexpressions
+from planc_runtime.plan.statements.cross_service import Agrees, Appears
+from planc_runtime.plan.statements.expectations import (
     AcknowledgedWrites,
     HistoryIs,
     HistoryOf,
@@ -33,7 +34,6 @@ from planc_runtime.plan.expectations import (
     Reached,
     has_measure,
 )
-from planc_runtime.plan.expr import Binary, Expr, NamedValue, Var, subexpressions
 from planc_vocabulary.measures import ERROR_MEASURES, MEASURES
 
 SERVED = frozenset(row.label for row in MEASURES.values() if row.better == "higher")

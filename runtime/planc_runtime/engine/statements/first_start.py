@@ -18,8 +18,8 @@ from typing import Any, NoReturn
 
 from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.faults.injector import is_triggered
-from planc_runtime.plan.actions import Action, Fault, Together
 from planc_runtime.plan.scenario import ScenarioDeclaration, bound
+from planc_runtime.plan.statements.actions import Action, Fault, Together
 from planc_vocabulary.io_steps import AT_STEP
 
 

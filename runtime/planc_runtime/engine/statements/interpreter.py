@@ -29,9 +29,8 @@ from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.history.windows import Window
-from planc_runtime.plan import declaration_builders
-from planc_runtime.plan.actions import Action, Pick, Step, Weighted
-from planc_runtime.plan.entities import (
+from planc_runtime.plan.declarations import declaration_builders
+from planc_runtime.plan.declarations.entities import (
     Client,
     Cluster,
     Nodes,
@@ -40,12 +39,13 @@ from planc_runtime.plan.entities import (
     Suite,
     Workload,
 )
-from planc_runtime.plan.expr import Expr, NamedValue, describe, value_of
+from planc_runtime.plan.declarations.requests import NOTHING
+from planc_runtime.plan.expressions.expr import Expr, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation, caller_location, marked
-from planc_runtime.plan.overlaps import BlockEntry, ExploreTogether
-from planc_runtime.plan.requests import NOTHING
-from planc_runtime.plan.value_range_checks import check_limit
-from planc_runtime.plan.variables import Variable
+from planc_runtime.plan.statements.actions import Action, Pick, Step, Weighted
+from planc_runtime.plan.statements.overlaps import BlockEntry, ExploreTogether
+from planc_runtime.plan.statements.variables import Variable
+from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary import limits
 from planc_vocabulary.scenario_facts import Feature

@@ -18,7 +18,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import KnownSymptom
 from planc_runtime.history.verdict import Result
-from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.expressions.expr import Expr
 from planc_runtime.plan.location import SourceLocation
 from planc_vocabulary.scenario_runs import Run
 

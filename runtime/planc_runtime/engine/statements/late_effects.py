@@ -30,10 +30,10 @@ from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.verdict import Result
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.expressions.call_conditions import CallCondition
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.variables import keeps_values
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.plan.statements.variables import keeps_values
 from planc_vocabulary.faults import FREEZING, PARTITIONS
 
 _REAL_WATCH, _SIMULATED_WATCH = 3.0, 5.0

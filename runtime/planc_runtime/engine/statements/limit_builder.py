@@ -10,12 +10,18 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.statements.expectation_kinds import MIRRORED
 from planc_runtime.engine.watches.measure_values import MeasureValues, quantity_of
 from planc_runtime.history.windows import Window
-from planc_runtime.plan.ambiguous_names import stable_text
-from planc_runtime.plan.estimates import Estimate, is_number
-from planc_runtime.plan.expectations import LINE_WINDOW, Measure, Near, NotSlower, has_measure
-from planc_runtime.plan.expr import Binary, describe, evaluate
-from planc_runtime.plan.ranges import Range
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.expressions.estimates import Estimate, is_number
+from planc_runtime.plan.expressions.expr import Binary, describe, evaluate
+from planc_runtime.plan.statements.expectations import (
+    LINE_WINDOW,
+    Measure,
+    Near,
+    NotSlower,
+    has_measure,
+)
+from planc_runtime.plan.values.ambiguous_names import stable_text
+from planc_runtime.plan.values.ranges import Range
+from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.decimals import add, multiply, subtract
 from planc_vocabulary.measures import OPPOSITE_SYMBOLS
 
@@ -35,7 +41,7 @@ class LimitBuilder:
             measure = await self.values.measured(wanted.measure, window, scope)
             by = float(await evaluate(wanted.by, scope))
             return NoRegression(
-                self.values.clerk.recorder.docket.new_number(),
+                self.values.fact_collector.recorder.run_results.new_number(),
                 stable_text(wanted.describe),
                 measure,
                 by,

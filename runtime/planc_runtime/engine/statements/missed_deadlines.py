@@ -24,7 +24,7 @@ from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.errors import PlancError
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.plan.variables import keeps_values
+from planc_runtime.plan.statements.variables import keeps_values
 from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -61,7 +61,7 @@ class MissedDeadlines:
         if failure.verdict.kind is not ResultKind.MISSED_DEADLINE:
             return
         if not self.config.strategy.overtime:
-            self.conditions.recorder.docket.append(Aftermath(failure.number, ""))
+            self.conditions.recorder.run_results.append(Aftermath(failure.number, ""))
             return
         if self.conditions.why_in_vain(condition):
             return
@@ -80,11 +80,11 @@ class MissedDeadlines:
 
     async def finish(self) -> bool:
         """Wait for the conditions of a failed scenario. Return whether the record has grown."""
-        docket = self.conditions.recorder.docket
-        misses = [each for each in self._misses if docket.finding(each.number)]
+        run_results = self.conditions.recorder.run_results
+        misses = [each for each in self._misses if run_results.finding(each.number)]
         await asyncio.gather(*(each.watcher or self._watch(each) for each in misses))
         for aftermath in filter(None, (each.aftermath for each in misses)):
-            docket.append(aftermath)
+            run_results.append(aftermath)
         return any(each.aftermath for each in misses)
 
     def close(self) -> None:

@@ -21,15 +21,15 @@ from planc_runtime.engine.judge.needs import Need
 from planc_runtime.engine.record.claims import Claim, Durability, Observed, Property, leaves
 from planc_runtime.engine.record.entries import Uncovered, Withdrawn
 from planc_runtime.engine.record.run_record import RunRecord
-from planc_runtime.engine.state.clerk import Clerk
+from planc_runtime.engine.state.fact_collector import FactCollector
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.statements.late_effects import only_reads_data
 from planc_runtime.errors import PlancError
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.expressions.call_conditions import CallCondition
 from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.statements.actions import Step
 
 
 @dataclass(slots=True)
@@ -55,7 +55,7 @@ class _OpenLogCheck:
 @dataclass(slots=True)
 class OpenClaims:
     recorder: Recorder
-    clerk: Clerk
+    fact_collector: FactCollector
     gatherer: Gatherer
     time_limit: TimeLimit
     _waiting: list[Callable[[], Awaitable[None]]] = field(default_factory=list)
@@ -70,7 +70,10 @@ class OpenClaims:
         if not isinstance(claim, Observed):
             await self._hear(number, location, claim)
         if isinstance(claim, Property | Durability):
-            length, at_steps = len(self.clerk.oplog.history), len(self.clerk.faults.at_steps())
+            length, at_steps = (
+                len(self.fact_collector.oplog.history),
+                len(self.fact_collector.faults.at_steps()),
+            )
             self._open.append(_Open(number, location, claim, length, at_steps))
         return self.recorder.publish(number, location)
 
@@ -82,8 +85,8 @@ class OpenClaims:
 
     def may_postpone(self) -> bool:
         """A timeline goes on meanwhile, and the next check could trigger a fault that is armed."""
-        is_armed = not all(each.has_fired for each in self.clerk.faults.armed.all)
-        return not (self.clerk.phases.is_in_block or is_armed)
+        is_armed = not all(each.has_fired for each in self.fact_collector.faults.armed.all)
+        return not (self.fact_collector.phases.is_in_block or is_armed)
 
     def postpone(self, examination: Callable[[], Awaitable[None]]) -> None:
         self._waiting.append(examination)
@@ -117,13 +120,13 @@ class OpenClaims:
             yield
             return
         self.close()
-        docket, history = self.recorder.docket, self.clerk.oplog.history
-        before, first = docket.next_number, len(history)
+        run_results, history = self.recorder.run_results, self.fact_collector.oplog.history
+        before, first = run_results.next_number, len(history)
         try:
             yield
         finally:
             if self._waiting and len(history) > first:
-                docket.append(Uncovered(before, first, len(history)))
+                run_results.append(Uncovered(before, first, len(history)))
 
     # --- later examinations ---
 
@@ -163,7 +166,7 @@ class OpenClaims:
 
     async def after_probes(self) -> None:
         """Examine the last claims of a scenario again, if the check of the recovery has asked."""
-        phases = self.clerk.phases
+        phases = self.fact_collector.phases
         # Nothing reads back what the extension of a load has written.
         is_extended = any(each.start >= phases.body_end for each in phases.blocks)
         for each in self._in_order():
@@ -178,13 +181,13 @@ class OpenClaims:
         return sorted(self._open, key=lambda each: not is_of_final_state(each.claim))
 
     def _result_of(self, each: _Open) -> Result | None:
-        finding = self.recorder.docket.finding(each.number)
+        finding = self.recorder.run_results.finding(each.number)
         return None if finding is None else finding.verdict.result
 
     async def _examine_again(self, each: _Open) -> None:
-        earlier, history = self._result_of(each), self.clerk.oplog.history
+        earlier, history = self._result_of(each), self.fact_collector.oplog.history
         is_settled = earlier in (None, on_violation(each.claim)) or each.judged == len(history)
-        if is_settled or len(self.clerk.faults.at_steps()) > each.faults_at_steps:
+        if is_settled or len(self.fact_collector.faults.at_steps()) > each.faults_at_steps:
             return
         await self._hear(each.number, each.location, each.claim)
         each.judged = len(history)
@@ -201,27 +204,27 @@ class OpenClaims:
         try:
             with self.time_limit.suspended() if is_bounded else nullcontext():
                 self._record_for(claim)
-                while need := self.recorder.docket.examine(number):
+                while need := self.recorder.run_results.examine(number):
                     await self.gatherer.gather(need)
                     self._record_for(claim)
         except PlancError as error:
             # The error becomes the result of this line, although the body may have left it.
-            self.recorder.docket.append(Withdrawn((number,)))
+            self.recorder.run_results.append(Withdrawn((number,)))
             error.location = error.location or location
             raise
 
     def _record_for(self, claim: Claim) -> RunRecord:
         if not isinstance(claim, Observed):
-            self.clerk.note_nodes()
-            self.clerk.current()
-        return self.recorder.docket.record
+            self.fact_collector.note_nodes()
+            self.fact_collector.current()
+        return self.recorder.run_results.record
 
     def _reads(self) -> tuple[int, int]:
         """Return a value that changes whenever an expectation may have sent final reads."""
         # The final reads of what calls wrote are not in the history, so each property counts too.
-        return len(self.clerk.oplog.history), len(self._open)
+        return len(self.fact_collector.oplog.history), len(self._open)
 
     def _current_progress(self) -> tuple[int, ...]:
-        faults, phases = self.clerk.faults.all, self.clerk.phases
+        faults, phases = self.fact_collector.faults.all, self.fact_collector.phases
         active = sum(each.record.end is None for each in faults)
         return len(faults), active, len(phases.blocks), phases.is_in_block, self._reads()[0]

@@ -25,9 +25,9 @@ from planc_runtime.errors import CannotRun, FaultsWithheld, Inconclusive, StepFa
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.exchange import Exchange, examples_in
-from planc_runtime.plan.expr import Expr, NamedValue
+from planc_runtime.plan.expressions.expr import Expr, NamedValue
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.value_formatting import show
+from planc_runtime.plan.values.value_formatting import show
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.phrases import plural
 
@@ -202,7 +202,7 @@ class Trial:
     async def __aenter__(self) -> Expr:
 
         await self._claims.settle()
-        self._first = self._recorder.docket.next_number
+        self._first = self._recorder.run_results.next_number
         self._recorder.quiet = True
         return NamedValue(self._value, self._trials.name)
 
@@ -219,7 +219,7 @@ class Trial:
                 await self._claims.settle()
         finally:
             self._recorder.quiet = False
-        findings = self._recorder.docket.findings_from(self._first)
+        findings = self._recorder.run_results.findings_from(self._first)
         message = [each.shown for each in findings]
         self._withdraw(findings)
         failure = self._failure(message, error)
@@ -238,16 +238,18 @@ class Trial:
 
     def _withdraw(self, findings: list[Finding]) -> None:
         """Keep one of each result of a marked check, because the loop's own result omits them."""
-        docket, kept = self._recorder.docket, list[int]()
+        run_results, kept = self._recorder.run_results, list[int]()
         for each in findings:
             if each.heading.known_bug and each.result in (Result.PASSED, Result.XFAILED):
-                alike = (e for e in docket.findings if e.heading == each.heading)
+                alike = (e for e in run_results.findings if e.heading == each.heading)
                 if next(e for e in alike if e.result is each.result) is each:
                     kept.append(each.number)
         if withdrawn := tuple(each.number for each in findings if each.number not in kept):
-            docket.append(Withdrawn(withdrawn))
+            run_results.append(Withdrawn(withdrawn))
         if kept:
-            docket.append(OfTrial(tuple(kept), f"with {self._trials.name} = {show(self._value)} "))
+            run_results.append(
+                OfTrial(tuple(kept), f"with {self._trials.name} = {show(self._value)} ")
+            )
 
     def _failure(
         self, message: list[ExpectationSummary], error: BaseException | None

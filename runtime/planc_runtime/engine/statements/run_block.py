@@ -32,12 +32,12 @@ from planc_runtime.errors import PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFaults, uninterruptible
 from planc_runtime.faults.injector import FaultInjector, InjectorFactory, is_triggered
 from planc_runtime.faults.interfaces import Upgrades
-from planc_runtime.faults.statement_completion_tracker import SLACK, Entry
-from planc_runtime.plan.actions import Action, At, Fault
-from planc_runtime.plan.entities import Suite, Workload
-from planc_runtime.plan.evaluation_errors import Missing
+from planc_runtime.faults.statement_completion_tracker import SLACK, StatementOccurrence
+from planc_runtime.plan.declarations.entities import Suite, Workload
 from planc_runtime.plan.location import MarkedLocation, SourceLocation, caller_location, marked
-from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.plan.statements.actions import Action, At, Fault
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary import limits
@@ -111,7 +111,11 @@ class BlockTasks:
         return task
 
     async def at(
-        self, begin: float, actions: Sequence[Action], entries: Sequence[Entry], place: Place | None
+        self,
+        begin: float,
+        actions: Sequence[Action],
+        entries: Sequence[StatementOccurrence],
+        place: Place | None,
     ) -> None:
         await self.injector.wait_before(actions, begin)
         outer = PLACE.get()

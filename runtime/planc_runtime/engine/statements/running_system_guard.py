@@ -16,7 +16,7 @@ from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.temporal_condition_evaluator import InvariantMonitor
 from planc_runtime.errors import FaultsWithheld
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.plan.actions import Fault
+from planc_runtime.plan.statements.actions import Fault
 from planc_runtime.results.verdict_rule import Ending
 from planc_vocabulary.faults import HEALING_FAULTS
 

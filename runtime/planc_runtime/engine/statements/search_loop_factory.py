@@ -16,10 +16,10 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.open_claims import OpenClaims
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.interfaces.backend import World
-from planc_runtime.plan import declaration_builders
-from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.declarations import declaration_builders
+from planc_runtime.plan.expressions.expr import Expr
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
 
 if TYPE_CHECKING:

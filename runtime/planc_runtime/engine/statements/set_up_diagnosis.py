@@ -19,10 +19,10 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.reply_class import KEY_MISSING, UNANSWERED
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.call_conditions import CallCondition
-from planc_runtime.plan.entities import Client
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.expressions.call_conditions import CallCondition
 from planc_runtime.plan.sourcemap import PlanLine
+from planc_runtime.plan.statements.actions import Step
 from planc_runtime.results.failure_text import exchange_rows
 
 SLOW_WAIT = 5.0

@@ -20,12 +20,12 @@ from planc_runtime.engine.stopwatch import spends
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFault, ActiveFaults
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.call_conditions import CallCondition
-from planc_runtime.plan.expr import Probe
-from planc_runtime.plan.nodeset import NodeView
-from planc_runtime.plan.requests import Python
-from planc_runtime.plan.status_reads import named_nodes, parts_of, status_reads
+from planc_runtime.plan.declarations.requests import Python
+from planc_runtime.plan.expressions.call_conditions import CallCondition
+from planc_runtime.plan.expressions.expr import Probe
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.plan.statements.status_reads import named_nodes, parts_of, status_reads
+from planc_runtime.plan.values.nodeset import NodeView
 from planc_runtime.results.progress_messages import Phase
 
 

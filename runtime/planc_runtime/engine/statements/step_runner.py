@@ -60,21 +60,26 @@ from planc_runtime.faults.target_resolver import drawn
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.history.windows import Window, WindowKind
 from planc_runtime.interfaces.exchange import RequestFailed, examples_in
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.call_conditions import UNSENT_HELP, CallCondition
-from planc_runtime.plan.call_results import AbsentResult, DataResult, MultiNodeResult, UnsentResult
-from planc_runtime.plan.cross_service import Agrees, Appears
-from planc_runtime.plan.expectations import (
+from planc_runtime.plan.declarations.requests import NOTHING
+from planc_runtime.plan.expressions.call_conditions import UNSENT_HELP, CallCondition
+from planc_runtime.plan.expressions.call_results import (
+    AbsentResult,
+    DataResult,
+    MultiNodeResult,
+    UnsentResult,
+)
+from planc_runtime.plan.expressions.expr import CallResult, Expr, NamedValue, describe, value_of
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.plan.statements.cross_service import Agrees, Appears
+from planc_runtime.plan.statements.expectations import (
     AcknowledgedWrites,
     HistoryIs,
     LevelsOff,
     NoLogLine,
     judges_load,
 )
-from planc_runtime.plan.expr import CallResult, Expr, NamedValue, describe, value_of
-from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.requests import NOTHING
-from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
@@ -399,7 +404,7 @@ class StepRunner:
         if self._phases.blocks and not self._phases.is_in_block:
             for each in measures_in(expectation):
                 workload, of_nodes = each.on.name if each.on else None, each.target is not None
-                self._recorder.docket.append(Judgement(self._phases.now(), workload, of_nodes))
+                self._recorder.run_results.append(Judgement(self._phases.now(), workload, of_nodes))
 
     async def _leave_to_declared_run(
         self, location: SourceLocation | None, expectation: Any, window: Window | None
@@ -481,7 +486,9 @@ class StepRunner:
                 from planc_runtime.engine.judge.measures import counted_errors
 
                 for measure in each.measures if isinstance(each, Limit) else [each.measure]:
-                    self._phases.limited |= counted_errors(measure, self.claims.clerk.current())
+                    self._phases.limited |= counted_errors(
+                        measure, self.claims.fact_collector.current()
+                    )
 
     def _is_threshold(self, expectation: Any, earlier: Mapping[str, int]) -> bool:
         """`earlier` has the number of calls to each cluster before the expectation."""

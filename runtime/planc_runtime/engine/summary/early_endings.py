@@ -6,7 +6,7 @@ import os
 import re
 import traceback
 
-from planc_runtime.engine.judge.docket import Docket
+from planc_runtime.engine.judge.run_results import RunResults
 from planc_runtime.engine.record.claims import Heading
 from planc_runtime.engine.record.entries import Doubted, Stopped
 from planc_runtime.engine.scenario_config import locate_scenario
@@ -33,10 +33,10 @@ from planc_runtime.errors import (
 )
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.exchange import NeverWorked, QuotingError, examples_in
-from planc_runtime.plan.evaluation_errors import Missing, WrongItems, WrongType
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.sourcemap import PlanLine, end_of_loop, locate, module_map, statements_after
+from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems, WrongType
 from planc_runtime.results.summary import (
     WITHIN_BUDGET,
     Reason,
@@ -84,13 +84,13 @@ def record_error(
 
     It also overrides a pass, because a run whose results could not be written has not passed.
     """
-    docket = notes.docket
+    run_results = notes.run_results
     if isinstance(error, RunawayInterrupt):
-        docket.append(Doubted(Reason(kind=ResultKind.RUNAWAY, text=str(error))))
+        run_results.append(Doubted(Reason(kind=ResultKind.RUNAWAY, text=str(error))))
     if isinstance(error, OldOutputUsed):
-        docket.append(Doubted(Reason(kind=ResultKind.OLD_OUTPUT, text=error.message)))
+        run_results.append(Doubted(Reason(kind=ResultKind.OLD_OUTPUT, text=error.message)))
     has_passed = summary.verdict is ScenarioVerdict.PASSED
-    summarize(summary, docket, notes.accounts)
+    summarize(summary, run_results, notes.accounts)
     if notes.ending not in (Ending.UNDECIDED, Ending.INTERRUPTED) and not has_passed:
         return
     location = _body_location(error, declaration)
@@ -108,9 +108,9 @@ def record_error(
         # An interrupt that comes after the checks has not cut the run short.
         summary.because = because
     else:
-        docket.append(Stopped(ending, because))
+        run_results.append(Stopped(ending, because))
         notes.accounts.context.clear()
-        summarize(summary, docket, notes.accounts)
+        summarize(summary, run_results, notes.accounts)
 
 
 def record_failed_clean_up(summary: ScenarioSummary) -> None:
@@ -123,13 +123,13 @@ def record_failed_clean_up(summary: ScenarioSummary) -> None:
 
 
 def record_skip(
-    summary: ScenarioSummary, docket: Docket, cause: NotSupported, because: str
+    summary: ScenarioSummary, run_results: RunResults, cause: NotSupported, because: str
 ) -> None:
     """Record whether the plan or a missing capability keeps a scenario from running."""
     summary.skip = "declared" if isinstance(cause, Excluded) else "unavailable"
     if cause.fault:
         kind = ResultKind.FAULT_UNSUPPORTED
-        docket.append(Doubted(Reason(kind=kind, text=because, fault=cause.fault)))
+        run_results.append(Doubted(Reason(kind=kind, text=because, fault=cause.fault)))
 
 
 def _record(
@@ -148,12 +148,12 @@ def _record(
     match error:
         case NotSupported():
             because = refusal(error) if isinstance(error, NotInstalled) else error.message
-            record_skip(summary, notes.docket, error, because)
+            record_skip(summary, notes.run_results, error, because)
             return Ending.SKIPPED if isinstance(error, Excluded) else Ending.UNSUPPORTED, because
         case OverBudget():
             line = locate_scenario(declaration)
             heading = Heading(str(line), WITHIN_BUDGET, Concern.LIVENESS, leads=True)
-            notes.docket.observe(heading, violation := _over_budget(error))
+            notes.run_results.observe(heading, violation := _over_budget(error))
             return Ending.FAILED_STEP, f"{line}: {WITHIN_BUDGET}: {violation.measured}"
         case WrongItems():
             line = where or locate_scenario(declaration)
@@ -173,13 +173,13 @@ def _record(
                 # The scenario has completed a whole step since any earlier fault ended.
                 step.data[FAULTS_SINCE] = notes.step_starts[0]
             concern = Concern.LIVENESS if isinstance(error, WaitTimedOut) else Concern.STEP
-            notes.docket.observe(Heading(str(line), line.text, concern, part=part), step)
+            notes.run_results.observe(Heading(str(line), line.text, concern, part=part), step)
             ending = Ending.FAILED_STEP if step.result is Result.FAILED else Ending.INCOMPLETE
             return ending, f"{line}: {error.message}"
         case PlancError():
             if isinstance(error, BuildFailed):
                 reason = Reason(kind=ResultKind.BUILD_FAILED, text=error.message)
-                notes.docket.append(Doubted(reason))
+                notes.run_results.append(Doubted(reason))
             message = error.message if where is None else f"{where}: {error.message}"
             return Ending.ERROR, "\n".join(part for part in (message, error.help) if part)
         case Exception():

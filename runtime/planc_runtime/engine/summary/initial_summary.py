@@ -13,8 +13,8 @@ from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.seed_choice import first_seed
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration, with_cluster_names
-from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.sourcemap import locate, statements_of
+from planc_runtime.plan.values.scope import Scope
 from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.own_records import RecordRedactor
 from planc_runtime.results.summary import (

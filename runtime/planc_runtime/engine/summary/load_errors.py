@@ -17,7 +17,7 @@ from planc_runtime.history.operation_kinds import REQUEST, is_stream_event, kind
 from planc_runtime.history.windows import SETTLE, WindowKind
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import BUSY, SERVED, ReplyClass
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.declarations.entities import Workload
 
 _OF_CAPACITY = (ReplyClass.ERROR, ReplyClass.MISSED_DEADLINE)
 _ERRORS = BUSY | {ReplyClass.ERROR, ReplyClass.CONNECTION_LOST}

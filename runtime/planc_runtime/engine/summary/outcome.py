@@ -23,7 +23,7 @@ from planc_runtime.engine.record.claims import Strength
 from planc_runtime.engine.record.entries import Closed, Stopped
 from planc_runtime.engine.record.recovery import Restarted
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.state.clerk import Clerk, lag_p99
+from planc_runtime.engine.state.fact_collector import FactCollector, lag_p99
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
@@ -82,7 +82,7 @@ class ScenarioOutcome:
     faults: ActiveFaults
     exits: UnexpectedExits
     observer: Observer
-    clerk: Clerk
+    fact_collector: FactCollector
     absent_keys: AbsentKeys
     second_logins: SecondLogins
     clients: ClientFactory
@@ -90,32 +90,32 @@ class ScenarioOutcome:
 
     def conclude(self, restarted: Sequence[Restarted] = ()) -> None:
         """Close the record, and give the summary its verdict with the explanation."""
-        summary, docket = self.recorder.summary, self.recorder.docket
-        if docket.ending is not Ending.INTERRUPTED and (void := self._ending_of_backend()):
-            docket.append(void)
+        summary, run_results = self.recorder.summary, self.recorder.run_results
+        if run_results.ending is not Ending.INTERRUPTED and (void := self._ending_of_backend()):
+            run_results.append(void)
             self.recorder.accounts.context.clear()
             return self.summarize()
         self.observer.check_exits()
-        if not docket.can_conclude:
-            if docket.ending is Ending.ERROR:
-                docket.remark(*self._hindrances())
+        if not run_results.can_conclude:
+            if run_results.ending is Ending.ERROR:
+                run_results.remark(*self._hindrances())
             return self.summarize()
-        if docket.ending is Ending.UNSUPPORTED:
-            docket.remark(f"the rest was skipped: {docket.because}")
+        if run_results.ending is Ending.UNSUPPORTED:
+            run_results.remark(f"the rest was skipped: {run_results.because}")
             summary.skip = None
         if any(each.sides for each in self.faults.all if each.kind not in HEALED_BY_START):
             from planc_runtime.engine.evidence.lost_answers import discount_unsent_requests
 
             discount_unsent_requests(self.faults, self.oplog, self.phases)
-        self.clerk.current()
-        docket.append(self._closing(restarted))
+        self.fact_collector.current()
+        run_results.append(self._closing(restarted))
         self.summarize()
         judge_parts(summary)
         self._explain()
         return self.summarize()
 
     def summarize(self) -> None:
-        summarize(self.recorder.summary, self.recorder.docket, self.recorder.notes.accounts)
+        summarize(self.recorder.summary, self.recorder.run_results, self.recorder.notes.accounts)
 
     def _ending_of_backend(self) -> Stopped | None:
         """Return the ending if the backend has made the results void."""
@@ -125,7 +125,7 @@ class ScenarioOutcome:
             return Stopped(Ending.ERROR, lost)
         if isinstance(world, ReportsUnsupported) and world.refused:
             because = refusal(world.refused[0])
-            record_skip(self.recorder.summary, self.recorder.docket, world.refused[0], because)
+            record_skip(self.recorder.summary, self.recorder.run_results, world.refused[0], because)
             return Stopped(Ending.REFUSED, because)
         return None
 
@@ -134,7 +134,7 @@ class ScenarioOutcome:
         of_faults = dict.fromkeys(each.record.line for each in self.faults.all)
         return Closed(
             exits=tuple(each.observed() for each in self.exits.all),
-            served_calls=self.clerk.served_calls() if self.phases.workloads else (),
+            served_calls=self.fact_collector.served_calls() if self.phases.workloads else (),
             omissions=tuple(
                 Reason(kind=ResultKind.NOT_EXECUTED, line=line_of(each.location), text=each.reason)
                 for each in self.recorder.pending.omitted()
@@ -152,9 +152,9 @@ class ScenarioOutcome:
         )
 
     def _hindrances(self) -> tuple[str, ...]:
-        docket, world = self.recorder.docket, self.topology.world
-        is_clean = docket.ending is Ending.UNDECIDED and not self.exits.all
-        if is_clean and all(each.result is Result.PASSED for each in docket.findings):
+        run_results, world = self.recorder.run_results, self.topology.world
+        is_clean = run_results.ending is Ending.UNDECIDED and not self.exits.all
+        if is_clean and all(each.result is Result.PASSED for each in run_results.findings):
             return ()
         return tuple(world.hindrances()) if isinstance(world, IsolatesFiles) else ()
 
@@ -231,7 +231,7 @@ class ScenarioOutcome:
             logs,
             logged_errors,
         )
-        accounts, findings = self.recorder.notes.accounts, self.recorder.docket.findings
+        accounts, findings = self.recorder.notes.accounts, self.recorder.run_results.findings
         number_of = {
             id(e): each.number for e, each in zip(summary.expectations, findings, strict=True)
         }
@@ -298,28 +298,32 @@ class ScenarioOutcome:
 
     def _mention_idle_faults(self) -> None:
         """Name the faults that the plan allows to be idle."""
-        docket, description = self.recorder.docket, self.recorder.description
+        run_results, description = self.recorder.run_results, self.recorder.description
         if self.config.declaration.idle_faults:
             description.idle_faults = [
                 StatementSummary(line=each.line, text=each.name)
-                for each in ineffective_faults(docket.record.faults)
+                for each in ineffective_faults(run_results.record.faults)
             ]
             idle = ", ".join(f"`{each.text}`" for each in description.idle_faults)
-            if idle and all(e.kind is not ResultKind.FAULT_WITHOUT_EFFECT for e in docket.reasons):
-                docket.remark(f"no effect, as allowed: {idle}", leads=True)
+            if idle and all(
+                e.kind is not ResultKind.FAULT_WITHOUT_EFFECT for e in run_results.reasons
+            ):
+                run_results.remark(f"no effect, as allowed: {idle}", leads=True)
 
     def _mention_rejected_load(self) -> None:
         """Name the responses of a workload without any success, unless the verdict does."""
         summary = self.recorder.summary
         if self.recorder.notes.never_worked:
             return
-        rejected = rejected_workloads(self.recorder.docket.record)
+        rejected = rejected_workloads(self.recorder.run_results.record)
         described = [*rejected, *self.proof.descriptions()]
-        self.recorder.docket.remark(*(e for e in described if e not in summary.because), leads=True)
+        self.recorder.run_results.remark(
+            *(e for e in described if e not in summary.because), leads=True
+        )
 
     def fill_in(self) -> None:
         """Complete the summary with the run's duration, faults, workloads and nodes."""
-        docket, description = self.recorder.docket, self.recorder.description
+        run_results, description = self.recorder.run_results, self.recorder.description
         self.recorder.notes.turned_away = count_turned_away(self.oplog, self.phases, self.faults)
         self.recorder.notes.errors = count_errors(self.oplog, self.faults)
         if self.topology.world.real_time and not self.topology.key_suffix:
@@ -327,7 +331,7 @@ class ScenarioOutcome:
             from planc_runtime.engine.summary.leftover_data import began_with_data
 
             self.recorder.notes.began_with_data = began_with_data(self.oplog.history)
-        docket.remark(*self.recorder.notes.remarks)
+        run_results.remark(*self.recorder.notes.remarks)
         description.errors = self.config.errors.ranked(self._settled_at)
         description.duration = self.phases.now()
         description.faults = [error.record for error in self.faults.all]
@@ -336,16 +340,16 @@ class ScenarioOutcome:
         ]
         description.exits = [each.summary() for each in self.exits.all]
         for workload in dict.fromkeys(self.phases.workloads):
-            docket.remark(*status_remarks(workload, self.oplog.history.operations))
-            docket.remark(*failed_commands(workload, self.oplog.history.operations))
+            run_results.remark(*status_remarks(workload, self.oplog.history.operations))
+            run_results.remark(*failed_commands(workload, self.oplog.history.operations))
         for answers in self.absent_keys.passed_over():
-            self.recorder.docket.append(answers)
+            self.recorder.run_results.append(answers)
         for sessions in self.second_logins.rejected_sessions():
-            self.recorder.docket.append(sessions)
-        self.recorder.docket.append(self.recorder.notes.comparable())
-        docket.remark(*self.second_logins.remarks(had_faults=bool(description.faults)))
+            self.recorder.run_results.append(sessions)
+        self.recorder.run_results.append(self.recorder.notes.comparable())
+        run_results.remark(*self.second_logins.remarks(had_faults=bool(description.faults)))
         if isinstance(self.topology.world, HasRemarks):
-            docket.remark(*self.topology.world.remarks)
+            run_results.remark(*self.topology.world.remarks)
         world, has_passed = (
             self.topology.world,
             self.recorder.summary.verdict is ScenarioVerdict.PASSED,
@@ -353,7 +357,7 @@ class ScenarioOutcome:
         if not has_passed and isinstance(world, InterceptsFileCalls):
             self.recorder.notes.needs_plain_calls = world.may_have_interrupted
         if not has_passed and isinstance(world, HasWeakerModes) and (weakness := world.weakness()):
-            docket.remark(weakness, leads=True)
+            run_results.remark(weakness, leads=True)
         description.not_executed = [
             OmissionSummary(
                 line=str(self.config.line(entry.location)), text=entry.text, reason=entry.reason

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from planc_runtime.clients.issued_tokens import Place, place_of, place_of_result, tokens_in
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.history.operation import Operation
-from planc_runtime.plan.entities import Client
+from planc_runtime.plan.declarations.entities import Client
 
 _MADE_UP = re.compile(r"(\w+-)*\d{1,7}x*")
 """The keys and the values with which a load fills the parameters of its operations."""

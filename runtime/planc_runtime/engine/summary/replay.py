@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from planc_runtime.engine.judge.docket import Docket
+from planc_runtime.engine.judge.run_results import RunResults
 from planc_runtime.engine.record.completeness import require_whole
 from planc_runtime.engine.record.entries import Closed, Comparable, Entry, Examined
 from planc_runtime.engine.record.facts import NodeFacts
@@ -60,21 +60,21 @@ def replay_scenario(folder: Path) -> ScenarioSummary:
 
 
 def _replay_run(folder: Path, stored: ScenarioSummary) -> FinishedRun:
-    path, docket = folder / HISTORY, Docket()
+    path, run_results = folder / HISTORY, RunResults()
     # A run that has not started has no history.
     operations = History.read_jsonl(path).operations if path.exists() else []
     entries = list(read_entries(folder))
     _name_first_cluster(entries, operations)
     for entry in entries:
         if isinstance(entry, Examined | Closed):
-            docket.record.history = history_at(operations, docket.record.progress)
+            run_results.record.history = history_at(operations, run_results.record.progress)
         if not isinstance(entry, Examined):
-            docket.append(entry)
-        elif need := docket.examine(entry.number):
+            run_results.append(entry)
+        elif need := run_results.examine(entry.number):
             raise ValueError(f"the record lacks the evidence `{need.kind}` for its history")
     summary = stored.model_copy(update={"other_run": None})
-    summarize(summary, docket, Accounts(context=stored.context))
-    comparable = docket.record.all(Comparable)
+    summarize(summary, run_results, Accounts(context=stored.context))
+    comparable = run_results.record.all(Comparable)
     return FinishedRun(summary, RunNotes.of(comparable[-1]) if comparable else RunNotes())
 
 

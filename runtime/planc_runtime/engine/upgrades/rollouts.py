@@ -21,11 +21,11 @@ from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.engine.upgrades.version_builder import name_of_version
 from planc_runtime.errors import CannotRun, Inconclusive, NotSupported, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
-from planc_runtime.faults.statement_completion_tracker import Entry
+from planc_runtime.faults.statement_completion_tracker import StatementOccurrence
 from planc_runtime.interfaces.container import Container
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, indeterminate
 from planc_runtime.interfaces.targets import PodChange, RollsOut
-from planc_runtime.plan.upgrades import Upgrade, Version
+from planc_runtime.plan.statements.upgrades import Upgrade, Version
 
 _FOLLOW_TIMEOUT = 10.0
 """Seconds for the engine to notice a pod that its controller reports as ready."""
@@ -59,7 +59,9 @@ class Rollouts:
     _revisions: dict[str, list[_Revision]] = field(default_factory=dict)
     """The revisions of each cluster that `roll back` has not undone, oldest first."""
 
-    async def perform(self, upgrade: Upgrade, nodes: Sequence[ClusterNode], entry: Entry) -> None:
+    async def perform(
+        self, upgrade: Upgrade, nodes: Sequence[ClusterNode], entry: StatementOccurrence
+    ) -> None:
         """Roll out whole clusters, one after another. Raises StepFailed or NotSupported."""
         world = self.topology.world
         if not isinstance(world, RollsOut) or not all(node.external for node in nodes):

@@ -32,10 +32,10 @@ from planc_runtime.faults.active_fault_registry import (
 from planc_runtime.faults.fault_division import by_node
 from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.faults.process_faults import UP
-from planc_runtime.faults.statement_completion_tracker import Entry
+from planc_runtime.faults.statement_completion_tracker import StatementOccurrence
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, installed, skipped
-from planc_runtime.plan.actions import Action
-from planc_runtime.plan.upgrades import Upgrade, upgrades_in
+from planc_runtime.plan.statements.actions import Action
+from planc_runtime.plan.statements.upgrades import Upgrade, upgrades_in
 from planc_vocabulary.faults import HEALED_BY_START, VERSION_CHANGES
 
 Replacements = Mapping[ClusterNode, NodeVersion]
@@ -66,7 +66,11 @@ class Upgrader:
                             await self.versions.build(node, changes)
 
     async def perform(
-        self, upgrade: Upgrade, targets: Sequence[FaultTarget], every: float | None, entry: Entry
+        self,
+        upgrade: Upgrade,
+        targets: Sequence[FaultTarget],
+        every: float | None,
+        entry: StatementOccurrence,
     ) -> None:
         """Replace nodes and wait until they are ready. Raises StepFailed if one never is."""
         nodes = [self.topology.node_on(target.machine) for target in targets]

@@ -19,9 +19,9 @@ from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.container import Build, Container
 from planc_runtime.interfaces.images import IdentifiesImages, PreparesContainers
 from planc_runtime.interfaces.node import Launch
-from planc_runtime.plan.entities import Service
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.upgrades import Version
+from planc_runtime.plan.declarations.entities import Service
+from planc_runtime.plan.statements.upgrades import Version
+from planc_runtime.plan.values.scope import Scope
 
 
 @dataclass(frozen=True, slots=True)

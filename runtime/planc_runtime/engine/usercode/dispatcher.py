@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from planc_host.program_lookup import import_advice, install_module
-from planc_runtime.backend_support.seat import require_host
+from planc_runtime.backend_support.tenancy import require_host
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.errors import NoResponse
 from planc_runtime.clients.spec import ClientSpec
@@ -40,11 +40,11 @@ from planc_runtime.interfaces.backend import (
     RunsUserCodeInProcess,
 )
 from planc_runtime.interfaces.text_conversion import without_text
-from planc_runtime.plan.entities import Service
-from planc_runtime.plan.environment_variables import env
-from planc_runtime.plan.flows import Flow
-from planc_runtime.plan.library_loader import folders_of
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.declarations.entities import Service
+from planc_runtime.plan.declarations.flows import Flow
+from planc_runtime.plan.expressions.environment_variables import env
+from planc_runtime.plan.modules.library_loader import folders_of
+from planc_runtime.plan.values.scope import Scope
 
 if TYPE_CHECKING:
     from planc_runtime.engine.usercode.python_process_client import (
@@ -251,7 +251,7 @@ class UserCode:
                 transport=lambda of: RemoteTransport(of, reference, _path_strings(folders), python),
             )
         python = partial(self._python_with, reference, folders, host, part)
-        from planc_runtime.clients.sql import DRIVER, SqlTransport, driver_of
+        from planc_runtime.clients.sql.transport import DRIVER, SqlTransport, driver_of
 
         return replace(
             spec,

@@ -4,8 +4,8 @@ call.
 
 from __future__ import annotations
 
-from planc_runtime.plan.entities import Service
-from planc_runtime.plan.requests import Python
+from planc_runtime.plan.declarations.entities import Service
+from planc_runtime.plan.declarations.requests import Python
 
 
 def probe_functions(service: Service) -> list[str]:

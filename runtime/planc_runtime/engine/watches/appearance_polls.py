@@ -11,7 +11,7 @@ from typing import Any
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.cross_service.appearances import (
     Findings,
-    Request,
+    IdentifiedRequest,
     Rule,
     Snapshot,
     check_appearances,
@@ -28,9 +28,9 @@ from planc_runtime.engine.watches.cross_service_values import (
     joined_rows,
     names_of,
 )
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.cross_service import Appears
-from planc_runtime.plan.evaluation_errors import Missing
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.plan.statements.cross_service import Appears
+from planc_runtime.plan.values.evaluation_errors import Missing
 
 _ATTEMPTS = 3
 """The number of attempts of the query after the deadline."""
@@ -57,7 +57,7 @@ class AppearancePolls:
     rule: Rule
     context: EvalContext
     lookups: Lookups
-    requests: Callable[[], list[Request]]
+    requests: Callable[[], list[IdentifiedRequest]]
     """Returns the operations that have been sent so far."""
     ids_in: Callable[[Any], list[Any] | Unreadable]
     is_disturbed: Callable[[], bool]
@@ -132,7 +132,7 @@ class AppearancePolls:
             return False
         return self.is_hurried or not may_be_refuted(self._visible_requests(), self.rule)
 
-    def _visible_requests(self) -> list[Request]:
+    def _visible_requests(self) -> list[IdentifiedRequest]:
         """Omit the operations that no lookup can show, unless some lookup returns other rows."""
         requests = self.requests()
         visible = [each for each in requests if id(each.operation) not in self._unseen]

@@ -50,7 +50,9 @@ class CrashLoops:
             self.exits.check(node)
             if restarts := self._restarts(node, ended):
                 line = str(locate_scenario(self.config.declaration))
-                self.recorder.docket.sight(Heading(line, NO_CRASH_LOOP.name, leads=True), restarts)
+                self.recorder.run_results.sight(
+                    Heading(line, NO_CRASH_LOOP.name, leads=True), restarts
+                )
                 times = "once" if node.restarts.total == 1 else f"{node.restarts.total} times"
                 self.recorder.remark(
                     f"{node.display_name} was restarted automatically {times}; "

@@ -17,7 +17,7 @@ from planc_runtime.checkers.cross_service.agreement import Comparison, Differenc
 from planc_runtime.checkers.cross_service.agreement_verdict import ComparedPart, agreement_verdict
 from planc_runtime.checkers.cross_service.appearance_verdict import appearance_verdict
 from planc_runtime.checkers.cross_service.appearances import (
-    Request,
+    IdentifiedRequest,
     Rule,
     Snapshot,
     check_appearances,
@@ -35,7 +35,7 @@ from planc_runtime.engine.calls.source_reader import SourceReader, Unreadable, e
 from planc_runtime.engine.clients.sent_operations import sent_operations
 from planc_runtime.engine.evidence.cross_service_confirmation import Confirmation
 from planc_runtime.engine.evidence.cross_service_lookups import Lookups
-from planc_runtime.engine.evidence.cross_service_replicas import Attendance, with_replicas
+from planc_runtime.engine.evidence.cross_service_replicas import AnswerRule, with_replicas
 from planc_runtime.engine.evidence.cross_service_rounds import Pair, Rounds
 from planc_runtime.engine.judge.cross_service import judge_across_services, judge_polls
 from planc_runtime.engine.judge.fault_evidence import faults_of
@@ -65,14 +65,14 @@ from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import REFUSED
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.compound_expr import deep_value
-from planc_runtime.plan.cross_service import Agrees, Appears, Operations
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expr import describe
-from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.value_formatting import show
-from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.plan.expressions.compound_expr import deep_value
+from planc_runtime.plan.expressions.expr import describe
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.plan.statements.cross_service import Agrees, Appears, Operations
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.nodeset import NodeSet
+from planc_runtime.plan.values.value_formatting import show
+from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.faults import CRASHES, HEALING_FAULTS
 
@@ -180,9 +180,9 @@ class CrossServiceChecks:
             return judge_polls(polled).result is Result.FAILED
 
         finder = self.replicas
-        attendance = Attendance(finder, self.oplog, self.phases) if self.needs_each_node else None
+        answer_rule = AnswerRule(finder, self.oplog, self.phases) if self.needs_each_node else None
         return await with_replicas(
-            wanted, check, self.reader, finder, since, within, has_failed, attendance
+            wanted, check, self.reader, finder, since, within, has_failed, answer_rule
         )
 
     def _confirmation(self, within: float) -> Confirmation:
@@ -288,7 +288,7 @@ class CrossServiceChecks:
         self,
         wanted: Appears,
         verdict: Verdict,
-        requests: Sequence[Request],
+        requests: Sequence[IdentifiedRequest],
         snapshots: Sequence[Snapshot],
         rule: Rule,
     ) -> Verdict:
@@ -340,7 +340,7 @@ class CrossServiceChecks:
         return sorted((o for o in sent if o.outcome is not Outcome.FAIL), key=lambda o: o.invoked)
 
     async def _still_missing(
-        self, wanted: Appears, requests: Sequence[Request], rule: Rule, read: list[object]
+        self, wanted: Appears, requests: Sequence[IdentifiedRequest], rule: Rule, read: list[object]
     ) -> int | None:
         """Return the number of violations if the bound ended now, or None without a result."""
         polls = self._polls(wanted, replace(rule, within=self.context.now() - rule.since))
@@ -435,7 +435,11 @@ class CrossServiceChecks:
         return [each for ids in found if not isinstance(ids, Unreadable) for each in ids]
 
     def _note_effects(
-        self, wanted: Appears, requests: Sequence[Request], seen: Sequence[Snapshot], rule: Rule
+        self,
+        wanted: Appears,
+        requests: Sequence[IdentifiedRequest],
+        seen: Sequence[Snapshot],
+        rule: Rule,
     ) -> None:
         query, selection = wanted.query, wanted.operations
         source = query.describe_request()
@@ -444,16 +448,18 @@ class CrossServiceChecks:
         name = f"{selection.client.name}.{selection.name}"
         self.notes.add_effects(name, place, effects, self._faults())
 
-    def _requests(self, wanted: Appears) -> list[Request]:
+    def _requests(self, wanted: Appears) -> list[IdentifiedRequest]:
         return [self._request(wanted, each) for each in self._operations(wanted.operations)]
 
-    def _request(self, wanted: Appears, operation: Operation) -> Request:
+    def _request(self, wanted: Appears, operation: Operation) -> IdentifiedRequest:
         scope = self.context.scope(names=names_of(operation, wanted.operations))
         try:
             found = as_record(deep_value(wanted.id, scope))
         except Missing:
             found = None
-        return Request(operation, is_acknowledged(operation, wanted.operations.client), found)
+        return IdentifiedRequest(
+            operation, is_acknowledged(operation, wanted.operations.client), found
+        )
 
     # --- agrees ---------------------------------------------------------------------------------
 

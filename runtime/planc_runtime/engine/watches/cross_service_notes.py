@@ -21,7 +21,7 @@ class CrossServiceNotes:
 
     def remark(self, topic: Hashable, text: str) -> None:
         """Replace the scenario's remark on a topic, because a later check knows more."""
-        self.recorder.docket.revise_remark(str(topic), text)
+        self.recorder.run_results.revise_remark(str(topic), text)
 
     def add_effects(
         self, name: str, place: Hashable, effects: Iterable[Effect], faults: Sequence[FaultWindow]

@@ -12,13 +12,13 @@ from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.engine.calls.source_reader import Unreadable
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.compound_expr import Items, Record, Text
-from planc_runtime.plan.cross_service import RESULT, Appears, Operations
-from planc_runtime.plan.entities import Client
-from planc_runtime.plan.expr import Expr, Field, NamedValue, Var, subexpressions
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.value_formatting import show
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.expressions.compound_expr import Items, Record, Text
+from planc_runtime.plan.expressions.expr import Expr, Field, NamedValue, Var, subexpressions
+from planc_runtime.plan.statements.actions import Step
+from planc_runtime.plan.statements.cross_service import RESULT, Appears, Operations
+from planc_runtime.plan.values.scope import Scope
+from planc_runtime.plan.values.value_formatting import show
 
 _ACCEPTED = "202"
 

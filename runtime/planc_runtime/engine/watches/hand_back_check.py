@@ -27,7 +27,7 @@ async def check_hand_back(
         restarts = SidecarRestarts(
             account, (*each.times,), each.goes_on, (*each.last_lines,), declaration.mortal, periods
         )
-        recorder.docket.sight(Heading(line, NO_SIDECAR_LOOP.name, leads=True), restarts)
+        recorder.run_results.sight(Heading(line, NO_SIDECAR_LOOP.name, leads=True), restarts)
     for check, problems, wanted in (
         (HEALTHY_AFTERWARDS, state.unhealthy, "every pod is ready again"),
         (UNDISTURBED, state.disturbances, "no one else replaces a pod"),
@@ -35,7 +35,7 @@ async def check_hand_back(
         if problems:
             result = Result.FAILED if check.can_fail else Result.INCONCLUSIVE
             verdict = Verdict(result, "; ".join(problems), wanted, kind=ResultKind.HAND_BACK)
-            recorder.docket.observe(Heading(line, check.name, Concern.LIVENESS), verdict)
+            recorder.run_results.observe(Heading(line, check.name, Concern.LIVENESS), verdict)
     if state.unhealthy:
         # The reason of the verdict names only the first failure, and this one needs attention.
         recorder.remark(f"the release is not healthy: {'; '.join(state.unhealthy)}")

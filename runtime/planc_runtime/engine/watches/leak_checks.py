@@ -15,9 +15,9 @@ from planc_runtime.engine.monitor.level_sampler import LevelSample, LevelSampler
 from planc_runtime.engine.record.claims import NoGrowth
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.time_limit import TimeLimit
-from planc_runtime.plan.expectations import LevelsOff
-from planc_runtime.plan.expr import Probe
+from planc_runtime.plan.expressions.expr import Probe
 from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.statements.expectations import LevelsOff
 from planc_runtime.results.summary import PartSummary
 from planc_vocabulary.limits import LEVEL_SAMPLES, LOOP_EXTENSION
 from planc_vocabulary.result_kinds import Routine

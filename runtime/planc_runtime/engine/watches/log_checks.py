@@ -21,14 +21,14 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
-from planc_runtime.plan.comparisons import with_type
-from planc_runtime.plan.compound_expr import Call
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expectations import NoLogLine, Reached, placed
-from planc_runtime.plan.expr import subexpressions, value_of
-from planc_runtime.plan.node_targets import nodes_in
-from planc_runtime.plan.value_formatting import as_text
-from planc_runtime.plan.written_cells import inserted_value
+from planc_runtime.plan.expressions.compound_expr import Call
+from planc_runtime.plan.expressions.expr import subexpressions, value_of
+from planc_runtime.plan.expressions.node_targets import nodes_in
+from planc_runtime.plan.expressions.written_cells import inserted_value
+from planc_runtime.plan.statements.expectations import NoLogLine, Reached, placed
+from planc_runtime.plan.values.comparisons import with_type
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.value_formatting import as_text
 
 _OUTPUT_DELAY = 0.25
 """Seconds by which a line may follow the response: many servers log afterwards, and a container's

@@ -26,15 +26,15 @@ from planc_runtime.engine.record.claims import (
 )
 from planc_runtime.engine.record.entries import Spared
 from planc_runtime.engine.record.facts import Judgement
-from planc_runtime.engine.state.clerk import Clerk
+from planc_runtime.engine.state.fact_collector import FactCollector
 from planc_runtime.engine.watches.recent_measures import INTERVAL, WINDOW, RecentMeasures
 from planc_runtime.history.verdict import Result
 from planc_runtime.history.windows import Window
-from planc_runtime.plan.estimates import Estimate
-from planc_runtime.plan.evaluation_errors import Incomparable, Missing, Undecided
-from planc_runtime.plan.expectations import LINE_WINDOW, Measure, placed
-from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.expressions.estimates import Estimate
+from planc_runtime.plan.expressions.expr import value_of
+from planc_runtime.plan.statements.expectations import LINE_WINDOW, Measure, placed
+from planc_runtime.plan.values.evaluation_errors import Incomparable, Missing, Undecided
+from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.measures import MEASURES_BY_LABEL, OPPOSITE_SYMBOLS
 from planc_vocabulary.scenario_runs import Run
 
@@ -45,7 +45,7 @@ class MeasureValues:
 
     recent: RecentMeasures
     gauges: ResourceGauges
-    clerk: Clerk
+    fact_collector: FactCollector
     _results: dict[Hashable, tuple[Any, Any]] = field(default_factory=dict)
     """What was computed since `_since`. Each result keeps alive the objects whose ids are its key.
     A watched condition is evaluated a hundred times a second, but measured only once.
@@ -56,7 +56,7 @@ class MeasureValues:
 
     async def read(self, wanted: Measure, scope: Scope) -> Estimate:
         """Return the value that a measure has now. Raises Undecided."""
-        if self.clerk.recorder.summary.run is Run.STRESS:
+        if self.fact_collector.recorder.summary.run is Run.STRESS:
             return Estimate(nan, self)  # Only its use needs the declared load.
         try:
             return Estimate(await self._quantity(wanted, scope), self)
@@ -76,14 +76,14 @@ class MeasureValues:
 
     async def _taken(self, wanted: Measure, scope: Scope) -> Measured:
         measured = await self.measured(wanted, scope.names.get(LINE_WINDOW), scope)
-        phases, docket = self.clerk.phases, self.clerk.recorder.docket
+        phases, run_results = self.fact_collector.phases, self.fact_collector.recorder.run_results
         if phases.blocks and not phases.is_in_block and not wanted.is_watched:
-            docket.append(Judgement(phases.now(), measured.workload, measured.of_nodes))
-        self.clerk.note_nodes()
-        return replace(measured, taken=self.clerk.current().progress)
+            run_results.append(Judgement(phases.now(), measured.workload, measured.of_nodes))
+        self.fact_collector.note_nodes()
+        return replace(measured, taken=self.fact_collector.current().progress)
 
     async def _seen(self, wanted: Measure, scope: Scope) -> Measurement:
-        phases = self.clerk.phases
+        phases = self.fact_collector.phases
         if wanted.window is not None:
             found, since = self._measurement(await self._taken(wanted, scope)), phases.origin
         else:
@@ -93,13 +93,13 @@ class MeasureValues:
             except Missing as missing:
                 found = no_measurement("", missing.message)
             found = replace(found, note=f"over the last {WINDOW:g} s")
-        if wanted.target is None and (cause := self.clerk.overload.explain_delay(since)):
+        if wanted.target is None and (cause := self.fact_collector.overload.explain_delay(since)):
             return no_measurement(found.unit, cause)
         return found
 
     async def measured(self, wanted: Measure, window: Window | None, scope: Scope) -> Measured:
         """Return the facts of a measure. Its own window takes precedence. Raises Missing."""
-        self.recent.mark_forgotten_keys(self.clerk.oplog.history.operations)
+        self.recent.mark_forgotten_keys(self.fact_collector.oplog.history.operations)
         readings = metric = None
         if wanted.metric is not None:
             metric = await self._metric(wanted, scope)
@@ -112,8 +112,8 @@ class MeasureValues:
             wanted.stat,
             None if wanted.of is None else str(value_of(wanted.of, scope)),
             None if wanted.on is None else WorkloadName(wanted.on.name, wanted.on.key_name),
-            placed(wanted.window or window, scope, self.clerk.phases.origin),
-            self.clerk.phases.part_since,
+            placed(wanted.window or window, scope, self.fact_collector.phases.origin),
+            self.fact_collector.phases.part_since,
             readings,
             metric,
             self.recent.covered_nodes(wanted, scope),
@@ -136,7 +136,7 @@ class MeasureValues:
         return Estimate(Computed(symbol, tuple(map(quantity_of, operands))), self)
 
     def holds(self, left: Estimate, symbol: str, right: Any) -> bool:
-        self.clerk.recorder.require_declared_load()
+        self.fact_collector.recorder.require_declared_load()
         subject, limit = left.quantity, quantity_of(right)
         found = self._remembered(self._decide, subject, symbol, limit)
         if isinstance(found, Missing):
@@ -147,14 +147,18 @@ class MeasureValues:
         """Each node must meet a limit, so a comparison is false only if its opposite holds."""
         text = subject.text if isinstance(subject, Measured | Recent) else "the value"
         claim, verdicts = Limit(text, subject, text, symbol, (limit,)), []
-        record = self.clerk.current() if claim.measures else self.clerk.recorder.docket.record
+        record = (
+            self.fact_collector.current()
+            if claim.measures
+            else self.fact_collector.recorder.run_results.record
+        )
         for holds, wanted in ((True, symbol), (False, OPPOSITE_SYMBOLS[symbol])):
             verdicts.append(verdict := judge_limit(replace(claim, symbol=wanted), record))
             if verdict.result is Result.PASSED:
                 for excuse in verdict.excuses:
-                    self.clerk.recorder.docket.append(Spared(excuse))
+                    self.fact_collector.recorder.run_results.append(Spared(excuse))
                 for each in claim.measures:
-                    self.clerk.phases.limited |= counted_errors(each, record)
+                    self.fact_collector.phases.limited |= counted_errors(each, record)
                 return holds
         if all(each.result is Result.FAILED for each in verdicts):
             seen = "; ".join(each.measured for each in verdicts)
@@ -163,7 +167,7 @@ class MeasureValues:
         return Undecided(open_.measured, is_measured=open_.data.get("value") is not None)
 
     def exactly(self, estimate: Estimate) -> float:
-        self.clerk.recorder.require_declared_load()
+        self.fact_collector.recorder.require_declared_load()
         found: Measurement = self._remembered(self._measurement, estimate.quantity)
         if found.value is None or not extent(found).is_exact:
             reason = found.reason or "its nodes have different values"
@@ -178,7 +182,9 @@ class MeasureValues:
 
     def _measurement(self, quantity: Quantity) -> Measurement:
         try:
-            return measurement_of(quantity, self.clerk.recorder.docket.record, AS_RECORDED)
+            return measurement_of(
+                quantity, self.fact_collector.recorder.run_results.record, AS_RECORDED
+            )
         except (KeyError, Missing) as missing:
             return no_measurement("", no_mark(missing))
 
@@ -189,7 +195,7 @@ class MeasureValues:
         return self._results[key][1]
 
     def _forget_old_results(self) -> None:
-        if (now := self.clerk.phases.now()) >= self._since + INTERVAL:
+        if (now := self.fact_collector.phases.now()) >= self._since + INTERVAL:
             self._results, self._since = {}, now
 
 

@@ -8,12 +8,12 @@ from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.cross_service.agreement import Comparison
-from planc_runtime.checkers.cross_service.appearances import Request, Rule, Snapshot
+from planc_runtime.checkers.cross_service.appearances import IdentifiedRequest, Rule, Snapshot
 from planc_runtime.checkers.cross_service.row_values import Normalizer
 from planc_runtime.checkers.paged_lists import ListRead, Page, Write, find_page
 from planc_runtime.engine.clients.sent_operations import is_api
 from planc_runtime.history.operation import Operation, Outcome
-from planc_runtime.plan.actions import Step
+from planc_runtime.plan.statements.actions import Step
 
 
 def asks_api(query: Step) -> bool:
@@ -22,7 +22,7 @@ def asks_api(query: Step) -> bool:
 
 def page_of_appearances(
     query: Step,
-    requests: Sequence[Request],
+    requests: Sequence[IdentifiedRequest],
     snapshots: Sequence[Snapshot],
     rule: Rule,
     fault_times: Sequence[float],
@@ -88,7 +88,10 @@ def page_of_comparison(
 
 
 def page_of_survivors(
-    query: Step, deletions: Sequence[Request], last: Snapshot, operations: Sequence[Operation]
+    query: Step,
+    deletions: Sequence[IdentifiedRequest],
+    last: Snapshot,
+    operations: Sequence[Operation],
 ) -> Page | None:
     """Return the page that a list is if it also lacks rows that nothing has deleted."""
     deleted = {each for request in deletions for each in _scalars(request.id)}

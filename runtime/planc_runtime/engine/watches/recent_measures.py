@@ -22,13 +22,13 @@ from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.history.scraped_metric import ScrapedMetric
 from planc_runtime.history.windows import Intervals, Timeline
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expectations import Measure, placed
-from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.node_targets import nodes_in
-from planc_runtime.plan.ranges import Range
-from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.value_formatting import as_text
+from planc_runtime.plan.expressions.expr import value_of
+from planc_runtime.plan.expressions.node_targets import nodes_in
+from planc_runtime.plan.statements.expectations import Measure, placed
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.ranges import Range
+from planc_runtime.plan.values.scope import Scope
+from planc_runtime.plan.values.value_formatting import as_text
 from planc_vocabulary.measures import MEASURES_BY_LABEL
 
 INTERVAL = 1.0

@@ -16,11 +16,18 @@ from planc_runtime.checkers.cross_service.agreement import records_in
 from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.engine.clients.sent_operations import only_reads
 from planc_runtime.history.operation import Operation
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.compound_expr import Call, ComputedRecord, Items, Record, Text
-from planc_runtime.plan.entities import Client
-from planc_runtime.plan.expr import Expr, NamedValue
-from planc_runtime.plan.requests import Command, Http, Line, ProtocolRequest, Query, Redis
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.declarations.requests import (
+    Command,
+    Http,
+    Line,
+    ProtocolRequest,
+    Query,
+    Redis,
+)
+from planc_runtime.plan.expressions.compound_expr import Call, ComputedRecord, Items, Record, Text
+from planc_runtime.plan.expressions.expr import Expr, NamedValue
+from planc_runtime.plan.statements.actions import Step
 
 
 def excluded_fields(step: Step) -> set[str]:

@@ -12,13 +12,13 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
-from planc_runtime.plan.builtin_functions import CountBy
-from planc_runtime.plan.entities import Cluster, Mock
-from planc_runtime.plan.evaluation_errors import Missing
-from planc_runtime.plan.expectations import HistoryOf, RequestsOf
-from planc_runtime.plan.expr import NamedValue, describe, evaluate, subexpressions
-from planc_runtime.plan.node_targets import InRole, NamedNode, OneNode
-from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.declarations.entities import Cluster, Mock
+from planc_runtime.plan.expressions.expr import NamedValue, describe, evaluate, subexpressions
+from planc_runtime.plan.expressions.node_targets import InRole, NamedNode, OneNode
+from planc_runtime.plan.functions.builtin_functions import CountBy
+from planc_runtime.plan.statements.expectations import HistoryOf, RequestsOf
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.nodeset import NodeSet
 
 
 async def condition_in_window(

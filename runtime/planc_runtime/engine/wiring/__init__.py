@@ -103,7 +103,7 @@ def _crash_loops(run: RunState, monitoring: Monitoring) -> CrashLoops:
 def _reach(run: RunState) -> Reach:
     summary, notes = run.recorder.summary, run.recorder.notes
     meetings = Meetings(run.oplog, run.phases, run.faults)
-    return Reach(run.config, summary, notes, run.clerk, meetings)
+    return Reach(run.config, summary, notes, run.fact_collector, meetings)
 
 
 def _outcome(
@@ -118,7 +118,7 @@ def _outcome(
         run.faults,
         monitoring.exits,
         monitoring.observer,
-        run.clerk,
+        run.fact_collector,
         requests.absent_keys,
         requests.logins,
         requests.client_factory,

@@ -82,7 +82,7 @@ def build_checks(
         evidence.queue_drain,
         evidence.convergence,
     )
-    claims = OpenClaims(recorder, run.clerk, gatherer, run.time_limit)
+    claims = OpenClaims(recorder, run.fact_collector, gatherer, run.time_limit)
     leaks = partial(_leak_checks, run, observer, requests.controls)
     return Checks(conditions, explorer, measures, builder, claims, cross_service, leaks)
 

@@ -74,7 +74,7 @@ def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) ->
         monitoring.readiness,
         is_real=run.world.real_time,
     )
-    run.clerk.deletes_reserved_keys = reserved_keys.deletes_reserved_keys
+    run.fact_collector.deletes_reserved_keys = reserved_keys.deletes_reserved_keys
     final_reads = FinalReads(
         config,
         run.world,

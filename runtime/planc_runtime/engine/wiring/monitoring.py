@@ -118,7 +118,7 @@ def _measure_values(
     from planc_runtime.engine.watches.recent_measures import RecentMeasures
 
     recent = RecentMeasures(run.topology, run.context, run.oplog, run.phases, scraper)
-    return MeasureValues(recent, gauges, run.clerk)
+    return MeasureValues(recent, gauges, run.fact_collector)
 
 
 def _status_calls(factory: ClientFactory) -> CallSender:

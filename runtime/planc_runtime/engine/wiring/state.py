@@ -8,10 +8,10 @@ from random import SystemRandom
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.state.clerk import Clerk
 from planc_runtime.engine.state.cluster_view import ClusterView
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.event_log import EventLog
+from planc_runtime.engine.state.fact_collector import FactCollector
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.operation_log import FIRST_ID, SHARED_VALUES, OperationLog
 from planc_runtime.engine.state.recorder import Recorder
@@ -22,7 +22,7 @@ from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import World
-from planc_runtime.plan.ambiguous_names import AMBIGUOUS_NAMES
+from planc_runtime.plan.values.ambiguous_names import AMBIGUOUS_NAMES
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.workloads.unique_counter import UniqueCounter
 from planc_vocabulary.scenario_facts import Feature
@@ -43,7 +43,7 @@ class RunState:
     overload: OverloadMonitor
     extender: WaitExtender
     retries: Retries
-    clerk: Clerk
+    fact_collector: FactCollector
 
 
 def build_state(
@@ -60,7 +60,7 @@ def build_state(
     first_value = FIRST_ID if seeks_numbers else 1
     if topology.key_suffix:
         first_value = SystemRandom().choice(SHARED_VALUES)
-    record = recorder.docket.record
+    record = recorder.run_results.record
     record.errors = config.errors
     oplog = OperationLog(record.history, values=UniqueCounter(first_value))
     phases = RunPhases(world.now, faults)
@@ -97,5 +97,5 @@ def build_state(
         overload,
         WaitExtender(overload, phases, faults, time_limit, recorder),
         Retries(world.now, overload, recorder, is_simulated=not world.real_time),
-        Clerk(config, recorder, topology, oplog, phases, faults, overload),
+        FactCollector(config, recorder, topology, oplog, phases, faults, overload),
     )

@@ -25,7 +25,7 @@ from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.starting_nodes import StartingNodes
 from planc_runtime.engine.statements.step_runner import StepRunner
-from planc_runtime.engine.statements.value_taker import ValueTaker
+from planc_runtime.engine.statements.value_evaluator import ValueEvaluator
 from planc_runtime.engine.summary.load_errors import count_turned_away
 from planc_runtime.engine.upgrades.upgrader import Upgrader
 from planc_runtime.engine.wiring.checks import Checks
@@ -36,15 +36,15 @@ from planc_runtime.engine.wiring.startup import build_launcher, build_startup
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.faults.injector import FaultInjector
 from planc_runtime.interfaces.targets import InjectsThroughHooks
-from planc_runtime.plan.scope import RECENT_INDEXES
-from planc_runtime.plan.variables import CHOICES
+from planc_runtime.plan.statements.variables import CHOICES
+from planc_runtime.plan.values.scope import RECENT_INDEXES
 
 if TYPE_CHECKING:
     from planc_runtime.engine.statements.backlog_drain import BacklogDrain
     from planc_runtime.engine.statements.running_system_guard import RunningSystemGuard
     from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
     from planc_runtime.interfaces.suites import RunsSuite
-    from planc_runtime.plan.entities import Suite
+    from planc_runtime.plan.declarations.entities import Suite
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,7 +96,7 @@ def build_statements(
     )
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, checks.measures)
     guard = _guard(run, checks, aborts) if recorder.notes.is_running_system else None
-    taker = ValueTaker(context, recorder.pending, starting)
+    taker = ValueEvaluator(context, recorder.pending, starting)
     CHOICES.set({})
     RECENT_INDEXES.clear()
     flow = ControlFlow(config, context, recorder, conditions, steps, aborts, taker)

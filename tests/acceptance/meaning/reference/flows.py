@@ -9,7 +9,7 @@ from planc.syntax.traversal import walk
 
 from .expressions import Variable, decide, evaluate, variables
 from .ideal_system import Unspecified
-from .loads import Request
+from .loads import LoadRequest
 from .measures import AFTERMATH
 from .truth import is_true
 
@@ -24,7 +24,7 @@ class Stopped(Exception):
 class Execution:
     """One flow of a load."""
 
-    request: Request
+    request: LoadRequest
     checks: dict[int, bool] = field(default_factory=dict)
     """For the line of each `expect` and `within` that it has reached, whether that held."""
 

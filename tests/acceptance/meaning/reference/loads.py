@@ -21,7 +21,7 @@ CONFLICTS, NOT_FOUND = (409, 412), (404, 410)
 
 
 @dataclass(eq=False)
-class Request:
+class LoadRequest:
     """One operation of a load. A whole flow is one too."""
 
     workload: str
@@ -34,7 +34,7 @@ class Request:
     body: object = None
     is_step: bool = False
     """Whether a flow has sent it."""
-    last_step: Request | None = None
+    last_step: LoadRequest | None = None
     """The request at which a flow has stopped."""
 
 
@@ -43,7 +43,7 @@ class Run:
     start: int
     end: int
     part: object
-    requests: list[Request] = field(default_factory=list)
+    requests: list[LoadRequest] = field(default_factory=list)
     faults: list[Fault] = field(default_factory=list)
 
 
@@ -124,7 +124,9 @@ class Loads:
             tasks.append(perform(workload, workload.operation.name.id, ()))
 
     def begin(self, workload, operation, arguments, is_step=False):
-        request = Request(workload.name, operation, tuple(arguments), self.clock(), is_step=is_step)
+        request = LoadRequest(
+            workload.name, operation, tuple(arguments), self.clock(), is_step=is_step
+        )
         self.runs[-1].requests.append(request)
         return request
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from planc.tools.diff.change import STRONGER, WEAKER
-from planc.tools.diff.strictness import compare_amounts
+from planc.tools.diff.conditions.strictness import compare_amounts
 
 from ..comparison import describe
 from ..compiled import HEADER, Project

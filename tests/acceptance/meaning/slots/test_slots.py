@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from planc.cli.main import main
-from planc.optional.lsp import project_index, rename_symbol
 from planc.tools.format import format_source
+from planc.tools.lsp import project_index, rename_symbol
 from support.documents.blocks import ROOT
 
 from ..comparison import describe, disagreement, expected_of, parsed

@@ -10,7 +10,7 @@ from planc.pipeline import compile as compile_plans
 from planc_runtime import api as planc
 from planc_runtime.engine.nodes.template_rendering import render_arguments, render_argv
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.values.scope import Scope
 
 HOSTILE = ["a b", "'", '"; touch x', "$HOME", "", "\U000f0000"]
 PROGRAM = '''

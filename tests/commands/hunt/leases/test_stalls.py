@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from planc.optional.hunt.incidents.opening import episodes
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.trials.trial import Trial
-from planc.optional.hunt.trials.trial_executor import local_executor
+from planc.hunt.incidents.opening import episodes
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.trials.trial import Trial
+from planc.hunt.trials.trial_executor import local_executor
 from planc.project.project import Project
 from planc.vocabulary.incidents import Victim
 

@@ -11,22 +11,22 @@ from types import SimpleNamespace
 
 import pytest
 
-from planc.optional.hunt.corpus_progress import Progress
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.points.coverage import PointCoverage
-from planc.optional.hunt.points.job import Job, Task
-from planc.optional.hunt.points.stage import PointsStage
-from planc.optional.hunt.points.subjects import subjects_of
-from planc.optional.hunt.points.task_queue import TaskQueue
-from planc.optional.hunt.points.turns import PointsTurns
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedules
-from planc.optional.hunt.time_budget import Budget
-from planc.optional.hunt.trials.trial import Trial
-from planc.optional.hunt.trials.trial_result import Doubt, TrialResult, TrialViolation
+from planc.hunt.corpus_progress import Progress
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.points.coverage import PointCoverage
+from planc.hunt.points.job import Job, Task
+from planc.hunt.points.stage import PointsStage
+from planc.hunt.points.subjects import subjects_of
+from planc.hunt.points.task_queue import TaskQueue
+from planc.hunt.points.turns import PointsTurns
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.schedules.unresolved_schedules import UnresolvedSchedules
+from planc.hunt.time_budget import Budget
+from planc.hunt.trials.trial import Trial
+from planc.hunt.trials.trial_result import Doubt, TrialResult, TrialViolation
 from planc.project.project import Project
+from planc_runtime.hunt.trial_planning import plan_trials
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.optional.points.trial_planning import plan_trials
 from planc_runtime.results.failure_points import (
     Assignment,
     Phase,

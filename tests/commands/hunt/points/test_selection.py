@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from planc_runtime.hunt.load_selection import PhaseTrace, select_load_points
+from planc_runtime.hunt.point_selection import Trace, select_points
+from planc_runtime.hunt.trial_planning import plan_trials
 from planc_runtime.interfaces.io_steps import IoStep
-from planc_runtime.optional.points.load_selection import PhaseTrace, select_load_points
-from planc_runtime.optional.points.point_selection import Trace, select_points
-from planc_runtime.optional.points.trial_planning import plan_trials
 from planc_runtime.results.failure_points import Assignment, Phase, Point, PointTrial
 from planc_vocabulary.hunt_faults import POINT_KINDS
 from planc_vocabulary.io_steps import Verb

@@ -10,27 +10,27 @@ from unittest.mock import Mock
 
 import pytest
 
-from planc.optional.hunt.corpus_progress import Progress
-from planc.optional.hunt.exit_rule import exit_status
-from planc.optional.hunt.findings.finding_store import FindingStore
-from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.points.coverage import PointCoverage, overall_statement
-from planc.optional.hunt.points.earlier_hunts import EarlierHunts
-from planc.optional.hunt.points.outcomes import why_no_pass
-from planc.optional.hunt.points.reports import write_reports
-from planc.optional.hunt.points.reproduction import Reproduction
-from planc.optional.hunt.points.subjects import subjects_of
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedules
-from planc.optional.hunt.search import Part, Search
-from planc.optional.hunt.stats import HuntStats
-from planc.optional.hunt.time_budget import Budget
-from planc.optional.hunt.trials.trial import Trial
-from planc.optional.hunt.trials.trial_result import TrialResult, TrialViolation
+from planc.hunt.corpus_progress import Progress
+from planc.hunt.exit_rule import exit_status
+from planc.hunt.findings.finding_store import FindingStore
+from planc.hunt.plans.plan_printer import print_plan
+from planc.hunt.points.coverage import PointCoverage, overall_statement
+from planc.hunt.points.earlier_hunts import EarlierHunts
+from planc.hunt.points.outcomes import why_no_pass
+from planc.hunt.points.reports import write_reports
+from planc.hunt.points.reproduction import Reproduction
+from planc.hunt.points.subjects import subjects_of
+from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.hunt.schedules.unresolved_schedules import UnresolvedSchedules
+from planc.hunt.search import Part, Search
+from planc.hunt.stats import HuntStats
+from planc.hunt.time_budget import Budget
+from planc.hunt.trials.trial import Trial
+from planc.hunt.trials.trial_result import TrialResult, TrialViolation
 from planc.project.project import Project
 from planc_runtime.errors import StepFailed
+from planc_runtime.hunt.trial_loop import TrialLoop
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.optional.points.trial_loop import TrialLoop
 from planc_runtime.results.failure_points import (
     Assignment,
     Exploration,

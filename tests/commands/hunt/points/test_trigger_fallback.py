@@ -10,7 +10,7 @@ from tests.commands.cli.conftest import Planc
 
 from planc_runtime.faults.trigger_fallback import TriggerFallback
 from planc_runtime.interfaces.io_steps import StepPattern
-from planc_runtime.plan.actions import AtStep, Fault
+from planc_runtime.plan.statements.actions import AtStep, Fault
 from planc_vocabulary.io_steps import Moment, Verb
 
 pytestmark = pytest.mark.process

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
+from planc_runtime.backends.docker.backend import DockerBackend
+from planc_runtime.backends.docker.config import DockerConfig
 from planc_runtime.interfaces.backend import Settings
-from planc_runtime.optional.backends.docker.backend import DockerBackend
-from planc_runtime.optional.backends.docker.config import DockerConfig
 from support.docker import Run, Stage, require_engine
 
 

@@ -21,14 +21,14 @@ from typing import Any
 import pytest
 
 from planc_formats.build_context import IgnoreRules, walk
+from planc_runtime.backends.docker.config import DockerConfig
+from planc_runtime.backends.docker.engine_client import EngineClient
+from planc_runtime.backends.docker.images import build_tools
+from planc_runtime.backends.docker.images.image import Image
+from planc_runtime.backends.docker.images.store import ImageStore
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.container import Build, Container
 from planc_runtime.interfaces.images import ProjectRun
-from planc_runtime.optional.backends.docker.config import DockerConfig
-from planc_runtime.optional.backends.docker.engine_client import EngineClient
-from planc_runtime.optional.backends.docker.images import build_tools
-from planc_runtime.optional.backends.docker.images.image import Image
-from planc_runtime.optional.backends.docker.images.store import ImageStore
 from support.base_image import import_image
 from support.docker import launch_of, require_engine, server_image
 

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from planc_runtime.backends.docker import config
+from planc_runtime.backends.docker.config import DockerConfig
 from planc_runtime.errors import CannotRun
-from planc_runtime.optional.backends.docker import config
-from planc_runtime.optional.backends.docker.config import DockerConfig
 
 
 def _read(folder: Path, text: str) -> DockerConfig:

@@ -10,12 +10,12 @@ from pathlib import Path
 
 import pytest
 
+from planc_runtime.backends.docker.config import DockerConfig
+from planc_runtime.backends.docker.storage import bind_copies
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.container import Container, Mount, Ulimit
 from planc_runtime.interfaces.images import ProjectRun
-from planc_runtime.optional.backends.docker.config import DockerConfig
-from planc_runtime.optional.backends.docker.storage import bind_copies
-from planc_runtime.optional.linux.netns.network import TESTER
+from planc_runtime.linux.netns.network import TESTER
 from support.docker import Run, Stage, line_in, script, server_image
 
 pytestmark = pytest.mark.system

@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
+from planc_runtime.backends.docker import engine_probe
+from planc_runtime.backends.docker.backend import DockerBackend
+from planc_runtime.backends.docker.config import DockerConfig
+from planc_runtime.backends.docker.engine_client import VARIABLE, EngineClient
+from planc_runtime.doctor import linux_report as doctor
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Settings
-from planc_runtime.optional import doctor
-from planc_runtime.optional.backends.docker import engine_probe
-from planc_runtime.optional.backends.docker.backend import DockerBackend
-from planc_runtime.optional.backends.docker.config import DockerConfig
-from planc_runtime.optional.backends.docker.engine_client import VARIABLE, EngineClient
 from support.docker import require_engine
 
 

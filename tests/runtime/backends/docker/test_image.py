@@ -11,12 +11,12 @@ from pathlib import Path
 import httpx
 import pytest
 
+from planc_runtime.backends.docker.config import DockerConfig
+from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.fault_rules import DiskRule
 from planc_runtime.interfaces.node import Launch, NodeInfo
 from planc_runtime.interfaces.node_commands import NodeCommand
-from planc_runtime.optional.backends.docker.config import DockerConfig
-from planc_runtime.optional.backends.docker.engine_client import EngineClient
 from support.docker import Run, Stage, require_engine
 
 pytestmark = pytest.mark.system

@@ -9,17 +9,17 @@ from typing import Any
 import pytest
 
 from planc_formats.build_context import IgnoreRules, walk
-from planc_runtime.errors import CannotRun
-from planc_runtime.interfaces.container import Container
-from planc_runtime.interfaces.node import Placement, StopPolicy
-from planc_runtime.optional.backends.docker.image_process import (
+from planc_runtime.backends.docker.image_process import (
     image_process,
     own_user,
     runs_own_server,
     stop_policy,
 )
-from planc_runtime.optional.backends.docker.images import dockerfile
-from planc_runtime.optional.backends.docker.images.image import Image
+from planc_runtime.backends.docker.images import dockerfile
+from planc_runtime.backends.docker.images.image import Image
+from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.container import Container
+from planc_runtime.interfaces.node import Placement, StopPolicy
 from support.docker import launch_of
 
 PLACE = Placement("n1", "10.0.0.1", {}, Path("/node"))

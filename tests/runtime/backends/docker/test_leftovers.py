@@ -16,12 +16,12 @@ from typing import Any
 
 import pytest
 
+from planc_runtime.backends.docker import ownership_labels
+from planc_runtime.backends.docker.backend import DockerBackend
+from planc_runtime.backends.docker.cluster_environment import DockerWorld
+from planc_runtime.backends.docker.config import DockerConfig
+from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.interfaces.backend import Settings
-from planc_runtime.optional.backends.docker import ownership_labels
-from planc_runtime.optional.backends.docker.backend import DockerBackend
-from planc_runtime.optional.backends.docker.cluster_environment import DockerWorld
-from planc_runtime.optional.backends.docker.config import DockerConfig
-from planc_runtime.optional.backends.docker.engine_client import EngineClient
 from support.docker import require_engine, server_image
 
 pytestmark = pytest.mark.system

@@ -8,11 +8,11 @@ import time
 
 import pytest
 
+from planc_runtime.backends.docker.config import DockerConfig
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ClockRule, ResourceRule
 from planc_runtime.interfaces.node import NodeState
-from planc_runtime.optional.backends.docker.config import DockerConfig
 from support.docker import Run, Stage, line_in
 
 pytestmark = pytest.mark.system

@@ -9,7 +9,7 @@ import sys
 
 import pytest
 
-from planc_runtime.optional.backends.docker.open_ports import OpenPorts
+from planc_runtime.backends.docker.open_ports import OpenPorts
 
 pytestmark = pytest.mark.process
 

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.optional.backends.docker.static_program import StaticProgram
-from planc_runtime.optional.linux.syscalls.container_paths import ContainerPaths, resolve
+from planc_runtime.backends.docker.static_program import StaticProgram
+from planc_runtime.linux.syscalls.container_paths import ContainerPaths, resolve
 
 
 @pytest.mark.process

@@ -11,11 +11,11 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.backends.docker.backend import DockerBackend
+from planc_runtime.backends.docker.config import DockerConfig
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.container import Container, Mount
 from planc_runtime.interfaces.node import Launch, NodeInfo
-from planc_runtime.optional.backends.docker.backend import DockerBackend
-from planc_runtime.optional.backends.docker.config import DockerConfig
 
 NODES = ("plain", "paused")
 PLAIN = "import signal, time; signal.signal(signal.SIGTERM, signal.SIG_IGN); time.sleep(1000)"

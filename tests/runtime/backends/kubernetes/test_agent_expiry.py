@@ -13,10 +13,10 @@ from collections.abc import Iterator
 import pytest
 
 from planc_host.system_calls import namespaces
+from planc_runtime.backends.kubernetes.faults import agent_session
+from planc_runtime.backends.kubernetes.faults.agent_session import AgentError, AgentSession
+from planc_runtime.backends.kubernetes.faults.link_rules import Host, LinkFault, link_ends
 from planc_runtime.interfaces.fault_rules import LinkRule
-from planc_runtime.optional.backends.kubernetes.faults import agent_session
-from planc_runtime.optional.backends.kubernetes.faults.agent_session import AgentError, AgentSession
-from planc_runtime.optional.backends.kubernetes.faults.link_rules import Host, LinkFault, link_ends
 
 pytestmark = [
     pytest.mark.system,

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from planc_runtime.optional.backends.kubernetes.faults import agent_session
+from planc_runtime.backends.kubernetes.faults import agent_session
 
 
 @pytest.mark.only_on("Linux")

@@ -10,12 +10,12 @@ from unittest.mock import Mock
 
 import pytest
 
-from planc_runtime.optional.backends.kubernetes import container_observer
-from planc_runtime.optional.backends.kubernetes.container_observer import ContainerObserver
-from planc_runtime.optional.backends.kubernetes.event_log import write_event_log
-from planc_runtime.optional.backends.kubernetes.pod_state import PodState
-from planc_runtime.optional.backends.kubernetes.pod_tracker import PodGroup, PodTracker
-from planc_runtime.optional.kubernetes.settings import RunSettings
+from planc_runtime.backends.kubernetes import container_observer
+from planc_runtime.backends.kubernetes.container_observer import ContainerObserver
+from planc_runtime.backends.kubernetes.event_log import write_event_log
+from planc_runtime.backends.kubernetes.pod_state import PodState
+from planc_runtime.backends.kubernetes.pod_tracker import PodGroup, PodTracker
+from planc_runtime.kubernetes_api.settings import RunSettings
 
 RUN = RunSettings(namespace="test", run_id="r", image="i")
 

@@ -8,17 +8,17 @@ import struct
 
 import pytest
 
-from planc_runtime.faults.link_faults import both_ways
-from planc_runtime.interfaces.fault_rules import LinkRule
-from planc_runtime.optional.backends.kubernetes.agent.packet_filter import HOLD_LIMIT, PacketFilter
-from planc_runtime.optional.backends.kubernetes.agent.packet_queue import Packet, parse_packet
-from planc_runtime.optional.backends.kubernetes.faults.link_rules import (
+from planc_runtime.backends.kubernetes.agent.packet_filter import HOLD_LIMIT, PacketFilter
+from planc_runtime.backends.kubernetes.agent.packet_queue import Packet, parse_packet
+from planc_runtime.backends.kubernetes.faults.link_rules import (
     RUNNER,
     Host,
     LinkFault,
     effective_links,
     link_ends,
 )
+from planc_runtime.faults.link_faults import both_ways
+from planc_runtime.interfaces.fault_rules import LinkRule
 
 A, B, CLIENTS, SERVICE, STRANGER = "10.0.0.1", "10.0.0.2", "10.0.0.9", "10.96.0.5", "10.0.0.77"
 HOSTS = {

@@ -11,17 +11,17 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from planc_runtime.clients.spec import MovingEndpoint
-from planc_runtime.interfaces.external_nodes import ExitCause
-from planc_runtime.interfaces.node import NodeState, Placement
-from planc_runtime.optional.backends.kubernetes.pod_logs import LogCopier, Position
-from planc_runtime.optional.backends.kubernetes.pod_tracker import PodGroup, PodTracker
-from planc_runtime.optional.backends.kubernetes.release_node import (
+from planc_runtime.backends.kubernetes.pod_logs import LogCopier, Position
+from planc_runtime.backends.kubernetes.pod_tracker import PodGroup, PodTracker
+from planc_runtime.backends.kubernetes.release_node import (
     NO_ADDRESS,
     ReleaseNode,
     Removals,
 )
-from planc_runtime.optional.kubernetes.resources import Object
+from planc_runtime.clients.spec import MovingEndpoint
+from planc_runtime.interfaces.external_nodes import ExitCause
+from planc_runtime.interfaces.node import NodeState, Placement
+from planc_runtime.kubernetes_api.resources import Object
 
 
 def pod(

@@ -9,18 +9,18 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from planc_runtime.backends.docker.image_process import image_process
+from planc_runtime.backends.kubernetes import manifests
+from planc_runtime.backends.kubernetes.deployer import Deployer, merge_patch, plant
+from planc_runtime.backends.kubernetes.image_nodes.container_spec import command_line
+from planc_runtime.backends.kubernetes.pod_state import PodState
+from planc_runtime.backends.kubernetes.releases import _obstacles
 from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.interfaces.container import Container
 from planc_runtime.interfaces.node import Launch
 from planc_runtime.interfaces.targets import Pods, Release
-from planc_runtime.optional.backends.docker.image_process import image_process
-from planc_runtime.optional.backends.kubernetes import manifests
-from planc_runtime.optional.backends.kubernetes.deployer import Deployer, merge_patch, plant
-from planc_runtime.optional.backends.kubernetes.image_nodes.container_spec import command_line
-from planc_runtime.optional.backends.kubernetes.pod_state import PodState
-from planc_runtime.optional.backends.kubernetes.releases import _obstacles
-from planc_runtime.optional.kubernetes.resources import Object, Resource
-from planc_runtime.optional.kubernetes.settings import RunSettings
+from planc_runtime.kubernetes_api.resources import Object, Resource
+from planc_runtime.kubernetes_api.settings import RunSettings
 
 MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {day: 2026-01-01}\n"
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from planc_runtime.optional.backends.kubernetes.services import choose, service_ports
+from planc_runtime.backends.kubernetes.services import choose, service_ports
 
 POD = {
     "metadata": {

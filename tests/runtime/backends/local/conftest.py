@@ -15,10 +15,10 @@ from typing import Any
 
 import pytest
 
+from planc_runtime.backends.local.backend import LocalBackend
+from planc_runtime.backends.local.cluster_environment import LocalWorld
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, NodeInfo, StopPolicy
-from planc_runtime.optional.backends.local.backend import LocalBackend
-from planc_runtime.optional.backends.local.cluster_environment import LocalWorld
 from support.pidfd import pidfd_open
 
 MARK = "PLANC_TEST_MARK"

@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.optional.linux.process import procfs
-from planc_runtime.optional.linux.process.log_limit import VARIABLE
+from planc_runtime.linux.process import procfs
+from planc_runtime.linux.process.log_limit import VARIABLE
 from support import launch
 
 from .conftest import MARK, Run, Stage, line_in, marked

@@ -11,10 +11,10 @@ from typing import Any
 
 import pytest
 
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import NodeState
-from planc_runtime.optional.backends.local.backend import LocalBackend
 from planc_runtime.testing.cluster_fixture import ClusterFixture
 
 from .conftest import Run, Stage, line_in

@@ -11,11 +11,11 @@ import httpx
 import pytest
 
 from planc_runtime.backend_support.launch.binary_lookup import find_binary
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.engine.nodes.log_tail import last_lines
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import Launch, NodeInfo, NodeState, Peer
-from planc_runtime.optional.backends.local.backend import LocalBackend
 
 pytestmark = pytest.mark.system
 

@@ -9,13 +9,13 @@ from typing import Any
 
 import pytest
 
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import NodeState
-from planc_runtime.optional.backends.local.backend import LocalBackend
-from planc_runtime.optional.linux.process import procfs
-from planc_runtime.optional.linux.supervisor.client import Incarnation, SupervisorClient
+from planc_runtime.linux.process import procfs
+from planc_runtime.linux.supervisor.client import Incarnation, SupervisorClient
 
 from .conftest import Run, Stage, line_in, marked, wait_gone
 

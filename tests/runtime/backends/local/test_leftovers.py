@@ -17,15 +17,15 @@ from typing import Any
 import pytest
 
 from planc_host.network_mode_variable import REDIRECT
+from planc_runtime.backends.local.backend import LocalBackend
+from planc_runtime.backends.local.cluster_environment import LocalWorld
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import NodeState
-from planc_runtime.optional.backends.local.backend import LocalBackend
-from planc_runtime.optional.backends.local.cluster_environment import LocalWorld
-from planc_runtime.optional.linux.loopback.address_ranges import _try
-from planc_runtime.optional.linux.process import procfs
-from planc_runtime.optional.linux.supervisor.client import SupervisorClient
+from planc_runtime.linux.loopback.address_ranges import _try
+from planc_runtime.linux.process import procfs
+from planc_runtime.linux.supervisor.client import SupervisorClient
 
 from .conftest import MARK, Run, Stage, marked, none_left, wait_gone
 

@@ -15,7 +15,7 @@ from planc_runtime.engine.nodes.log_tail import last_lines
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import NodeState, StopPolicy
-from planc_runtime.optional.linux.process import procfs
+from planc_runtime.linux.process import procfs
 
 from .conftest import Run, Stage, line_in, marked
 

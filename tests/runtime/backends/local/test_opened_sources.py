@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from planc_runtime.optional.backends.local.setups.opened_sources import opened_sources
+from planc_runtime.backends.local.setups.opened_sources import opened_sources
 
 pytestmark = [pytest.mark.process, pytest.mark.only_on("Linux")]
 

@@ -5,7 +5,7 @@ import sys
 import pytest
 from tests.commands.cli.conftest import planc, project
 
-from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.linux.detection import network_mode
 
 __all__ = ["planc", "project"]
 pytestmark = [pytest.mark.cold, pytest.mark.process]

@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.backend_support.file_reads import may_have_been_read, records_reads
-from planc_runtime.backend_support.seat import Cause, Seat
+from planc_runtime.backend_support.tenancy import Cause, Tenancy
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import HostCommand
-from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.linux.detection import network_mode
 
 pytestmark = pytest.mark.process
 
@@ -66,9 +66,9 @@ def project(tmp_path):
 
 @pytest.fixture
 def session(tmp_path, monkeypatch):
-    """The seats, of which the world gets the first."""
-    (folder := tmp_path / "seats").mkdir()
-    monkeypatch.setattr(Seat, "current", Seat.take(folder, "own"))
+    """The tenancies, of which the world gets the first."""
+    (folder := tmp_path / "tenancies").mkdir()
+    monkeypatch.setattr(Tenancy, "current", Tenancy.take(folder, "own"))
     return folder
 
 
@@ -92,19 +92,19 @@ def execute(run, project, session):
 @pytest.mark.parametrize("case", SHARING)
 def test_a_run_with_a_neighbour_is_stopped_before_it_shares(case, execute, project, session):
     source, name = SHARING[case]
-    Seat.take(session, "neighbour")
+    Tenancy.take(session, "neighbour")
     with socket.socket(socket.AF_UNIX) as server:
         server.bind(f"/proc/self/fd/{(folder := os.open(project, os.O_PATH))}/server")
         os.close(folder)
         assert execute(source) == -9
-    assert f" {project / name}, " in Seat.current.eviction
+    assert f" {project / name}, " in Tenancy.current.eviction
     assert sorted(os.listdir(project)) == ["old", "server"]
     assert (project / "old").read_text() == "old"
 
 
 def test_what_no_neighbour_sees_is_allowed(execute, session):
-    Seat.take(session, "neighbour")
-    assert (execute(HARMLESS), Seat.current.need) == (0, None)
+    Tenancy.take(session, "neighbour")
+    assert (execute(HARMLESS), Tenancy.current.need) == (0, None)
 
 
 HANDLE = "import fcntl, signal as g; handle = lambda number: g.signal(number, lambda *_: None)\n"
@@ -121,7 +121,7 @@ HANDLE = "import fcntl, signal as g; handle = lambda number: g.signal(number, la
     ],
 )
 def test_frequent_signals_that_interrupt_calls_end_the_guard(source, execute):
-    assert (execute(HANDLE + source), Seat.current.cause) == (-9, Cause.SIGNALS)
+    assert (execute(HANDLE + source), Tenancy.current.cause) == (-9, Cause.SIGNALS)
 
 
 def test_the_handlers_of_nginx_and_of_coverage_do_not_end_the_guard(execute):
@@ -129,20 +129,20 @@ def test_the_handlers_of_nginx_and_of_coverage_do_not_end_the_guard(execute):
 handle(g.SIGALRM), handle(g.SIGIO), handle(g.SIGCHLD), g.pthread_sigmask(g.SIG_BLOCK, [g.SIGIO])
 fcntl.fcntl(os.pipe()[0], fcntl.F_SETOWN, os.getpid()), g.setitimer(0, 9), handle(g.SIGRTMIN + 13)
 """
-    assert (execute(HANDLE + source), Seat.current.need) == (0, None)
-    assert "SIGCHLD" in Seat.current.interruptible
+    assert (execute(HANDLE + source), Tenancy.current.need) == (0, None)
+    assert "SIGCHLD" in Tenancy.current.interruptible
 
 
 def test_a_run_without_neighbours_writes_and_keeps_them_away(execute, project, session):
     assert execute("open('old', 'w').write('new')") == 0
     assert (project / "old").read_text() == "new"
-    assert Seat.current.eviction is None
-    assert Seat.take(session, "neighbour") is None
+    assert Tenancy.current.eviction is None
+    assert Tenancy.take(session, "neighbour") is None
 
 
 @pytest.mark.parametrize("folder", ["/tmp", "/dev/shm"])
 def test_a_fixed_temporary_name_is_shared(folder, execute, session):
-    Seat.take(session, "neighbour")
+    Tenancy.take(session, "neighbour")
     file = Path(folder, f"planc-test-{uuid.uuid4()}")
     assert execute(f"open('{file}', 'w')") == -9
     assert not file.exists()
@@ -150,27 +150,27 @@ def test_a_fixed_temporary_name_is_shared(folder, execute, session):
 
 def test_a_private_temporary_folder_of_a_neighbour_is_not_entered(execute, session):
     with tempfile.TemporaryDirectory(dir="/tmp") as lock:
-        assert Seat.take(session, "neighbour").claim(lock, "")
+        assert Tenancy.take(session, "neighbour").claim(lock, "")
         assert execute(f"os.makedirs('{lock}', 0o700, exist_ok=True)") == -9
 
 
 def test_two_runs_do_not_use_one_key_of_system_v(execute, session):
-    assert Seat.take(session, "neighbour").claim("the System V key 77 (shmget)", "")
+    assert Tenancy.take(session, "neighbour").claim("the System V key 77 (shmget)", "")
     source = "import ctypes; get = ctypes.CDLL(None).shmget; get(76, 0, 0); get(77, 0, 0)"
     assert execute(source) == -9
-    assert "key 77" in Seat.current.eviction
+    assert "key 77" in Tenancy.current.eviction
 
 
 @pytest.mark.parametrize("exists", [False, True])
 def test_a_log_is_harmless_until_it_is_read(exists, execute, project, session):
     if not records_reads(str(project)):
         pytest.skip("this file system records no reads")
-    Seat.take(session, "neighbour")
+    Tenancy.take(session, "neighbour")
     log = project / "app.log"
     if exists:
         log.write_text("earlier")
     assert execute("with open('app.log', 'a') as log: log.write('line')") == 0
-    last_read = Seat.current.logs()[str(log)]
+    last_read = Tenancy.current.logs()[str(log)]
     assert not may_have_been_read(str(log), last_read)
     log.read_text()
     assert may_have_been_read(str(log), last_read)
@@ -187,12 +187,12 @@ def test_a_fault_still_gets_the_calls_that_the_guard_has_seen(run, session):
         await stage.world.set_disk("n1", DiskRule(full=True))
         await line_in(node.placement.log, "No space left")
 
-    Seat.take(session, "neighbour")
+    Tenancy.take(session, "neighbour")
     run(main)
-    assert Seat.current.need is None
+    assert Tenancy.current.need is None
 
 
 def test_nodes_without_their_own_network_have_no_neighbours(run, session, loopback):
-    Seat.take(session, "neighbour")
+    Tenancy.take(session, "neighbour")
     with pytest.raises(CannotRun, match="no network of their own"):
         run(None)

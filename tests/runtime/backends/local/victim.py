@@ -10,10 +10,10 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, NodeInfo
-from planc_runtime.optional.backends.local.backend import LocalBackend
-from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.linux.detection import network_mode
 
 SLEEP = "; print('up', flush=True); time.sleep(1000)"
 PLAIN = "import signal, time; signal.signal(signal.SIGTERM, signal.SIG_IGN)" + SLEEP

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.backends.sim import watchdog
-from planc_runtime.backends.sim.budget_meter import BudgetMeter
+from planc_runtime.backends.sim.budgets import watchdog
+from planc_runtime.backends.sim.budgets.budget_meter import BudgetMeter
 from planc_runtime.backends.sim.halt_errors import Stalled
 from planc_runtime.errors import NotSupported, OverBudget
 from planc_vocabulary.run_budget import RunBudget

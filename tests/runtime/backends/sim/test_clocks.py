@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.backends.sim.clock import EPOCH, Clock
+from planc_runtime.backends.sim.scheduling.clock import EPOCH, Clock
 from planc_runtime.interfaces.fault_rules import ClockRule, LinkRule
 
 TELLING = """

@@ -8,8 +8,8 @@ from types import CodeType
 
 import pytest
 
-from planc_runtime.backends.sim import code_cache
-from planc_runtime.backends.sim.code_cache import CodeCache, dataclasses_compiled_once
+from planc_runtime.backends.sim.processes import code_cache
+from planc_runtime.backends.sim.processes.code_cache import CodeCache, dataclasses_compiled_once
 
 
 def answer() -> CodeType:

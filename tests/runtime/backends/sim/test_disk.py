@@ -12,8 +12,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from planc_runtime.backends.sim.disk import Disk
-from planc_runtime.backends.sim.file_descriptors import NodeFile, descriptors
+from planc_runtime.backends.sim.storage.disk import Disk
+from planc_runtime.backends.sim.storage.file_descriptors import NodeFile, descriptors
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import DiskRule
 

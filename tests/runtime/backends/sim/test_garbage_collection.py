@@ -3,7 +3,7 @@
 import sys
 import weakref
 
-from planc_runtime.backends.sim.garbage_collection import CollectionPolicy
+from planc_runtime.backends.sim.processes.garbage_collection import CollectionPolicy
 
 
 class World:

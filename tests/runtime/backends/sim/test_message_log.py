@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.backends.sim import message_log
+from planc_runtime.backends.sim.networking import message_log
 from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.interfaces.message_summary import summarize_message
 from planc_runtime.report.jsonl_reader import read_records

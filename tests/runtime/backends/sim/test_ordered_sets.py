@@ -13,7 +13,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.backends.sim.ordered_sets import (
+from planc_runtime.backends.sim.processes.ordered_sets import (
     GLOBALS,
     OrderedFrozenSet,
     OrderedSet,

@@ -15,11 +15,11 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.backends.sim.event_loop import SimLoop
+from planc_runtime.backends.sim.networking.tcp_transport import StreamTransport
+from planc_runtime.backends.sim.networking.udp_transport import DatagramTransport
 from planc_runtime.backends.sim.patches.patcher import Patches
+from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
 from planc_runtime.backends.sim.stdlib_patching import install
-from planc_runtime.backends.sim.tcp_transport import StreamTransport
-from planc_runtime.backends.sim.udp_transport import DatagramTransport
 
 
 def rejected_calls(name: str, real: Any, simulated: Any) -> Iterator[str]:

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.backends.sim.tcp_segmentation import MSS
+from planc_runtime.backends.sim.networking.tcp_segmentation import MSS
 from planc_runtime.interfaces.fault_rules import LinkRule
 
 

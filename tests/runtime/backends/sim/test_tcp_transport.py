@@ -10,7 +10,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from planc_runtime.backends.sim.tcp_transport import WINDOW
+from planc_runtime.backends.sim.networking.tcp_transport import WINDOW
 from planc_runtime.interfaces.fault_rules import LinkRule
 
 BOTH = frozenset({("planc", "n1"), ("n1", "planc")})

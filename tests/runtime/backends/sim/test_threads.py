@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.backends.sim import watchdog
+from planc_runtime.backends.sim.budgets import watchdog
 
 HEAD = """
     import asyncio, concurrent.futures, queue, threading, time

@@ -7,7 +7,7 @@ from uuid import UUID
 import pytest
 
 from planc_runtime.checkers.cross_service.agreement import Comparison
-from planc_runtime.clients.sql_driver import to_plan_value
+from planc_runtime.clients.sql.driver import to_plan_value
 
 WITHIN, STEP, READ = 4.0, 0.25, 0.01
 ID = UUID("0a1b2c3d-0000-4000-8000-00000000beef")

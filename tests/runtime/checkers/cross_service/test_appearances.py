@@ -8,7 +8,7 @@ from itertools import permutations
 import pytest
 
 from planc_runtime.checkers.cross_service.appearance_verdict import appearance_verdict
-from planc_runtime.checkers.cross_service.appearances import Request, Rule, Snapshot
+from planc_runtime.checkers.cross_service.appearances import IdentifiedRequest, Rule, Snapshot
 from planc_runtime.checkers.cross_service.row_values import Normalizer
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Result
@@ -20,7 +20,7 @@ MOST_ROWS = 3
 
 def request(index, identity, outcome=Outcome.OK, start=1.0, end=2.0):
     operation = Operation(index, index, "place", (index,), start, start, end, outcome)
-    return Request(operation, outcome is Outcome.OK, identity)
+    return IdentifiedRequest(operation, outcome is Outcome.OK, identity)
 
 
 def snapshots_of(*results):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from planc_runtime.checkers.cross_service.appearances import Request
+from planc_runtime.checkers.cross_service.appearances import IdentifiedRequest
 from planc_runtime.checkers.cross_service.id_shapes import similar_rows
 from planc_runtime.history.operation import Operation, Outcome
 
@@ -23,7 +23,9 @@ UUID, OTHER_UUID = "0f8fad5b-d9cb-469f-a165-70867728950e", "7C9E6679742540DE944B
     ],
 )
 def test_a_row_may_differ_only_in_what_the_operation_supplied(args, id_, similar, other):
-    requests = [Request(Operation(0, 0, "delete", args, 0.0, 0.0, 1.0, Outcome.OK), True, id_)]
+    requests = [
+        IdentifiedRequest(Operation(0, 0, "delete", args, 0.0, 0.0, 1.0, Outcome.OK), True, id_)
+    ]
 
     assert similar_rows(requests, [similar]) == 1
     assert similar_rows(requests, [other]) == 0

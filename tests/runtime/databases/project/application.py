@@ -38,7 +38,7 @@ class Handler(socketserver.StreamRequestHandler):
 
 
 def notes_of_init(nodes):
-    from planc.optional.init.learning.stores.system_stores import SystemStores
+    from planc.init.learning.stores.system_stores import SystemStores
 
     return SystemStores(nodes).notes
 

@@ -8,9 +8,9 @@ from pathlib import Path
 
 from schemas import JAR_QUERIES, JAR_WRITES, JARS, SCHEMAS
 
-from planc_runtime.optional.databases.contents import DatabaseError
+from planc_runtime.databases.contents import DatabaseError
 
-LOSS_IN_RESTART = "planc_runtime.optional.databases.server_memory:loss_in_restart"
+LOSS_IN_RESTART = "planc_runtime.databases.server_memory:loss_in_restart"
 
 
 class System:
@@ -18,7 +18,7 @@ class System:
         self.clients = clients
 
     async def open(self):
-        from planc_runtime.optional.overlaps.database_access import open_databases
+        from planc_runtime.races.database_access import open_databases
 
         self.databases = await open_databases(self.clients)
         return self.databases

@@ -4,15 +4,15 @@ from contextlib import closing
 from importlib import import_module
 from unittest.mock import patch
 
-from planc_runtime.optional.databases.ownership import Ownership
-from planc_runtime.optional.databases.servers import Host, Server, candidates
-from planc_runtime.optional.databases.tables import RowPool
+from planc_runtime.databases.ownership import Ownership
+from planc_runtime.databases.servers import Host, Server, candidates
+from planc_runtime.databases.tables import RowPool
 
 
 def is_refused(nodes, others):
     (own,), (other,) = nodes, others
     [(server, *_)] = candidates([Host("db", own)], [])
-    module = import_module(f"planc_runtime.optional.databases.{server.product.name}")
+    module = import_module(f"planc_runtime.databases.{server.product.name}")
     ownership = Ownership(str(own.placement.data))
 
     def obstacle():

@@ -12,7 +12,7 @@ import planc_runtime.api as planc
 from planc_runtime.engine.calls.outcome_capture import ending_of
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.values.scope import Scope
 
 CALL = 'planc.do_call(kv, "read", "k", on=planc.node(store, "n1"))'
 GONE = 'planc.do_http("GET", planc.text(planc.url(planc.node(store, "n1"), "http"), "/nowhere"))'

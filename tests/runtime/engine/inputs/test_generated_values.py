@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from planc_runtime.engine.inputs.generator_process import search_values
 from planc_runtime.engine.inputs.schema_strategies import like, unlike
 from planc_runtime.history.history import History
-from planc_runtime.plan.schema import mismatches
+from planc_runtime.plan.schemas.schema import mismatches
 
 pytestmark = pytest.mark.process
 

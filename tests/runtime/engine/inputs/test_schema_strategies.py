@@ -20,8 +20,8 @@ from planc_formats.json_schema.normal_form import DRAFT, TEXT_FORMATS
 from planc_runtime.engine.inputs import scalar_strategies
 from planc_runtime.engine.inputs.schema_strategies import like, unlike
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.schema import mismatches
-from planc_runtime.plan.string_format_checks import has_format
+from planc_runtime.plan.schemas.schema import mismatches
+from planc_runtime.plan.schemas.string_format_checks import has_format
 
 
 class Colour(enum.Enum):

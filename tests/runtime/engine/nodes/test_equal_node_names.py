@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from planc.optional.hunt.scenarios.fault_model import FaultKinds, FaultModel
-from planc_runtime.clients.command_transport import CommandTransport
+from planc.hunt.scenarios.fault_model import FaultKinds, FaultModel
+from planc_runtime.clients.programs.command_transport import CommandTransport
 from planc_runtime.clients.spec import ClientSpec, Command, Endpoint, OperationSpec
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from planc_runtime.clients import HttpRequest
-from planc_runtime.clients.http_body import fields_of
+from planc_runtime.clients.http.body import fields_of
 from planc_runtime.engine.nodes.probe_client import HttpResponse, ProbeClient, ProbeFailed
 
 pytestmark = pytest.mark.realtime

@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.engine.nodes.probe_client import ProbeClient
 
 REQUEST = HttpRequest("GET", "/", {})

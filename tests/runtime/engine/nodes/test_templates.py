@@ -6,7 +6,7 @@ import pytest
 
 import planc_runtime.api as planc
 from planc_runtime.engine.nodes.template_rendering import render_argv
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.values.scope import Scope
 
 SCOPE = Scope({"peers": [{"name": "a b"}, {"name": "c"}]})
 NAME = planc.var("name")

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from planc_host.network_mode_variable import ROOT, USERNS
-from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.linux.detection import network_mode
 from planc_runtime.results.summary import ScenarioVerdict
 
 pytestmark = pytest.mark.system

@@ -7,12 +7,12 @@ from typing import Any
 import pytest
 
 import planc_runtime.api as planc
-from planc_runtime.clients.http_parser import HttpResponse
+from planc_runtime.clients.http.parser import HttpResponse
 from planc_runtime.engine.nodes.probe_client import ProbeFailed
 from planc_runtime.engine.probes.prepared_status import UNUSUAL, PreparedStatus
 from planc_runtime.engine.probes.status import _http_status
-from planc_runtime.plan.compound_expr import Record
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.expressions.compound_expr import Record
+from planc_runtime.plan.values.scope import Scope
 
 GET = planc.http("GET", "/status")
 JSON, NODE = planc.var("json"), planc.var("node")

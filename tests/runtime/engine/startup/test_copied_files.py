@@ -9,7 +9,7 @@ import pytest
 
 from planc_runtime.engine.startup.copied_file_reader import copies_of
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.declaration_builders import service
+from planc_runtime.plan.declarations.declaration_builders import service
 
 BYTES = b"\x00\xff\xfe no text \r\n"
 

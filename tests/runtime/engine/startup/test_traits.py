@@ -17,10 +17,7 @@ from planc_runtime.backends.sim import SimBackend
 from planc_runtime.interfaces.backend import Traits
 
 ENGINE = Path(planc_runtime.__file__).parent / "engine"
-ENGINE_PARTS = [
-    ENGINE.with_name("optional") / name
-    for name in ("compose", "hold", "overlaps", "points", "suites")
-]
+ENGINE_PARTS = [ENGINE.with_name(name) for name in ("hunt", "live", "races", "suites")]
 
 
 class Inheriting(SimBackend):

@@ -12,7 +12,7 @@ pytestmark = pytest.mark.process
 SCRIPT = """
 import sys
 before = set(sys.modules)
-import planc_runtime.engine.usercode.python_process, planc_runtime.clients.sql_driver
+import planc_runtime.engine.usercode.python_process, planc_runtime.clients.sql.driver
 print(*set(sys.modules) - before)
 """
 
@@ -22,5 +22,5 @@ def test_a_worker_imports_no_http_client_and_no_test_framework():
         [sys.executable, "-c", SCRIPT], capture_output=True, text=True, check=True
     )
 
-    unused = {"h11", "unittest", "importlib.metadata", "planc_runtime.clients.routing"}
+    unused = {"h11", "unittest", "importlib.metadata", "planc_runtime.clients.routing.router"}
     assert not unused & set(done.stdout.split())

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.backends.sim import watchdog
+from planc_runtime.backends.sim.budgets import watchdog
 from planc_runtime.engine import lifecycle
 from planc_runtime.engine.state import time_limit
 from planc_runtime.faults import injector

@@ -8,7 +8,7 @@ import pytest
 
 from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.interfaces.unit_formatting import show_apart
-from planc_runtime.plan.value_diff import hidden_difference
+from planc_runtime.plan.expressions.value_diff import hidden_difference
 from planc_runtime.results.known_secrets import SECRETS
 
 LONG = list(range(100))

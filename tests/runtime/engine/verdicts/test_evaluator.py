@@ -11,7 +11,7 @@ from planc_runtime.engine.judge.run_doubts import RunDoubts
 from planc_runtime.engine.record.claims import Heading
 from planc_runtime.engine.record.facts import BlockFacts, LoadFacts
 from planc_runtime.engine.record.run_record import RunRecord
-from planc_runtime.engine.state.clerk import lag_p99
+from planc_runtime.engine.state.fact_collector import lag_p99
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_runtime.workloads import LoadStats

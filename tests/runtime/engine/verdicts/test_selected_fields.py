@@ -2,7 +2,7 @@
 
 import planc_runtime.api as planc
 from planc_runtime.engine.watches.selected_fields import excluded_fields
-from planc_runtime.plan.actions import Step
+from planc_runtime.plan.statements.actions import Step
 
 
 def test_a_query_excludes_nothing_by_naming_its_columns() -> None:

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from planc_runtime.engine.judge.docket import Docket
 from planc_runtime.engine.judge.exits import cause_of
+from planc_runtime.engine.judge.run_results import RunResults
 from planc_runtime.engine.record.claims import Heading
 from planc_runtime.engine.record.entries import (
     AbsentAnswers,
@@ -44,13 +44,13 @@ STEP = FailedStep("a.plan:6", ReplyClass.SHED, 429, shows_outage=False)
 
 
 def judged_from_file(entry, folder):
-    record, docket = RunRecord(), Docket()
+    record, run_results = RunRecord(), RunResults()
     record.append(entry)
     write_record(record, folder)
     [stored] = read_entries(folder)
     assert stored == entry
-    docket.append(stored)
-    return docket
+    run_results.append(stored)
+    return run_results
 
 
 @pytest.mark.parametrize(
@@ -76,8 +76,10 @@ def judged_from_file(entry, folder):
     ],
 )
 def test_the_result_of_a_sighting(sighting, results, tmp_path):
-    docket = judged_from_file(Sighted(0, Heading("a.plan:1", "check"), sighting, None), tmp_path)
-    assert [each.result for each in docket.findings] == results
+    run_results = judged_from_file(
+        Sighted(0, Heading("a.plan:1", "check"), sighting, None), tmp_path
+    )
+    assert [each.result for each in run_results.findings] == results
 
 
 @pytest.mark.parametrize(
@@ -96,9 +98,9 @@ def test_the_result_of_a_sighting(sighting, results, tmp_path):
     ],
 )
 def test_a_check_that_was_left_out_needs_an_exemption(situation, excuses, tmp_path):
-    docket = judged_from_file(Unchecked("store", situation), tmp_path)
-    assert [each.name for each in docket.excuses] == excuses
-    assert bool(docket.reasons) is not bool(excuses)
+    run_results = judged_from_file(Unchecked("store", situation), tmp_path)
+    assert [each.name for each in run_results.excuses] == excuses
+    assert bool(run_results.reasons) is not bool(excuses)
 
 
 @pytest.mark.parametrize(

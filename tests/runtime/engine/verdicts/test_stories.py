@@ -7,7 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from planc_runtime.clients.http_request import HttpRequest
+from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.clients.request_text import credentials_among
 from planc_runtime.history.verdict import Result
 from planc_runtime.report.plain_text import describe

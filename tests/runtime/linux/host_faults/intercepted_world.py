@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings
-from planc_runtime.optional.backends.local.backend import LocalBackend
 
 
 def in_watched_world(folder: Path, fault: str, scenario: Callable[[Any], Awaitable[Any]]) -> Any:

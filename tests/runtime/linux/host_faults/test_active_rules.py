@@ -5,8 +5,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, ResourceRule
-from planc_runtime.optional.linux.host_faults import fault_rule_merging
-from planc_runtime.optional.linux.host_faults.fault_rule_merging import ActiveRules
+from planc_runtime.linux.host_faults import fault_rule_merging
+from planc_runtime.linux.host_faults.fault_rule_merging import ActiveRules
 
 SECOND = 10**9
 

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from tests.runtime.linux.host_faults.conftest import Run, Stage
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.optional.linux.host_faults import bit_flips
+from planc_runtime.linux.host_faults import bit_flips
 
 CONTENTS = st.dictionaries(
     st.sampled_from(["wal-1", "wal-2", "sub/wal-3", "other"]), st.binary(max_size=200), min_size=1

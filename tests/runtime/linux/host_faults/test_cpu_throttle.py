@@ -10,8 +10,8 @@ from tests.runtime.linux.host_faults.conftest import Compiled, Run, Stage, event
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ResourceRule
-from planc_runtime.optional.linux.host_faults import feature_probe
-from planc_runtime.optional.linux.process import procfs
+from planc_runtime.linux.host_faults import feature_probe
+from planc_runtime.linux.process import procfs
 
 pytestmark = [
     pytest.mark.quiet,

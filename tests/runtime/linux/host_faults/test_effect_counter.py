@@ -3,7 +3,7 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.optional.linux.host_faults.effect_counter import EffectCounter
+from planc_runtime.linux.host_faults.effect_counter import EffectCounter
 
 counts = st.integers(0, 100)
 

@@ -11,11 +11,11 @@ import httpx
 import pytest
 from tests.runtime.backends.local.test_etcd import NAMES, Etcd
 
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.engine.nodes.log_tail import last_lines
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, ResourceRule
-from planc_runtime.optional.backends.local.backend import LocalBackend
 
 pytestmark = pytest.mark.system
 

@@ -8,11 +8,11 @@ import psutil
 import pytest
 from tests.runtime.linux.host_faults.conftest import Run, Stage
 
+from planc_runtime.backends.local.cluster_environment import LocalWorld
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.fault_rules import DiskRule
-from planc_runtime.optional.backends.local.cluster_environment import LocalWorld
-from planc_runtime.optional.linux.host_faults import feature_probe, vdso_patch
-from planc_runtime.optional.linux.syscalls import seccomp
+from planc_runtime.linux.host_faults import feature_probe, vdso_patch
+from planc_runtime.linux.syscalls import seccomp
 
 pytestmark = pytest.mark.system
 

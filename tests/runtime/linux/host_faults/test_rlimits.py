@@ -7,7 +7,7 @@ from tests.runtime.linux.host_faults.conftest import Run, Stage, lines, new_line
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ResourceRule
-from planc_runtime.optional.linux.host_faults import feature_probe
+from planc_runtime.linux.host_faults import feature_probe
 
 pytestmark = [
     pytest.mark.system,

@@ -17,9 +17,9 @@ from tests.runtime.linux.host_faults.conftest import (
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import DiskRule
-from planc_runtime.optional.linux.host_faults import feature_probe
-from planc_runtime.optional.linux.process import procfs
-from planc_runtime.optional.linux.syscalls import seccomp
+from planc_runtime.linux.host_faults import feature_probe
+from planc_runtime.linux.process import procfs
+from planc_runtime.linux.syscalls import seccomp
 
 pytestmark = [
     pytest.mark.system,

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.optional.linux.host_faults import elf_symbols, vdso_code, vdso_patch
+from planc_runtime.linux.host_faults import elf_symbols, vdso_code, vdso_patch
 
 
 def own_vdso() -> bytes:

@@ -19,9 +19,9 @@ from tests.runtime.linux.host_faults.conftest import (
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ClockRule
-from planc_runtime.optional.linux.host_faults import feature_probe
-from planc_runtime.optional.linux.host_faults.wall_clock import TreeClock
-from planc_runtime.optional.linux.process import procfs
+from planc_runtime.linux.host_faults import feature_probe
+from planc_runtime.linux.host_faults.wall_clock import TreeClock
+from planc_runtime.linux.process import procfs
 
 pytestmark = [
     pytest.mark.system,

@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.optional.linux.loopback.address_ranges import AddressRange, _try
+from planc_runtime.linux.loopback.address_ranges import AddressRange, _try
 
 
 def test_two_ranges_never_share_a_prefix() -> None:

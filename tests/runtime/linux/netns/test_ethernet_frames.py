@@ -6,7 +6,7 @@ import struct
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.optional.linux.netns.ethernet_frames import VNET_HEADER, checksum, corrupt
+from planc_runtime.linux.netns.ethernet_frames import VNET_HEADER, checksum, corrupt
 
 START, OFFSET = 34, 6
 

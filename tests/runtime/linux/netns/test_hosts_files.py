@@ -10,7 +10,7 @@ from pathlib import Path
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from planc_runtime.optional.linux.netns.hosts_files import HostsFiles
+from planc_runtime.linux.netns.hosts_files import HostsFiles
 
 NAMES = st.sampled_from(["n1", "n2", "n3", "client"])
 STEPS = st.lists(st.tuples(st.sampled_from(["add", "hide", "show"]), NAMES), max_size=20)

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.engine.startup.launch_settings import _is_named
-from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.linux.detection import network_mode
 from support import launch
 
 PLAN = """

@@ -3,7 +3,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from planc_runtime.optional.linux.netns import json_packets
+from planc_runtime.linux.netns import json_packets
 
 
 @pytest.mark.parametrize("length", [0, (1 << 16) - 3, (1 << 16) - 2, 1_000_000])

@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.interfaces.fault_rules import LinkRule
-from planc_runtime.optional.linux.process import procfs
+from planc_runtime.linux.process import procfs
 from planc_runtime.testing.cluster_fixture import ClusterFixture
 
 from .conftest import Play
@@ -28,7 +28,7 @@ PAIRS = frozenset({("n1", "n2")})
 
 VICTIM = """
 import asyncio, sys, pathlib
-from planc_runtime.optional.backends.local.backend import LocalBackend
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.testing.cluster_fixture import ClusterFixture
@@ -95,8 +95,8 @@ def wait_until(done: Callable[[], bool], what: str) -> None:
 
 @pytest.mark.nightly
 def test_worlds_come_and_go_without_a_trace(mode: str, tmp_path: Path) -> None:
+    from planc_runtime.backends.local.backend import LocalBackend
     from planc_runtime.interfaces.backend import Settings
-    from planc_runtime.optional.backends.local.backend import LocalBackend
 
     async def main(world: Any) -> list[int]:
         scene = ClusterFixture(world)

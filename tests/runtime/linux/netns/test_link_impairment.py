@@ -2,8 +2,8 @@
 
 from typing import Any
 
-from planc_runtime.optional.linux.netns.ethernet_frames import VNET_HEADER
-from planc_runtime.optional.linux.netns.link_impairment import QUEUE, Departures, Link
+from planc_runtime.linux.netns.ethernet_frames import VNET_HEADER
+from planc_runtime.linux.netns.link_impairment import QUEUE, Departures, Link
 
 FRAME = bytes(VNET_HEADER) + bytes(range(100))
 

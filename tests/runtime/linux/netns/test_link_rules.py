@@ -5,8 +5,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from planc_runtime.interfaces.fault_rules import LinkRule, combine_link_rules
-from planc_runtime.optional.linux.netns.link_faults import describe_arrivals
-from planc_runtime.optional.linux.netns.link_rule_merging import ActiveLinkRules, shape_of
+from planc_runtime.linux.netns.link_faults import describe_arrivals
+from planc_runtime.linux.netns.link_rule_merging import ActiveLinkRules, shape_of
 
 PAIR = ("a", "b")
 PAIRS = frozenset({PAIR})

@@ -15,13 +15,13 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.clients.command_transport import run as run_program
+from planc_runtime.clients.programs.command_transport import run as run_program
 from planc_runtime.errors import CannotRun
 from planc_runtime.faults.link_faults import both_ways
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import LinkRule
-from planc_runtime.optional.linux.detection import network_mode
-from planc_runtime.optional.linux.netns.socket_factory import NetnsSocketFactory
+from planc_runtime.linux.detection import network_mode
+from planc_runtime.linux.netns.socket_factory import NetnsSocketFactory
 from planc_runtime.testing.cluster_fixture import ClusterFixture
 
 from .conftest import Play
@@ -237,7 +237,7 @@ def test_an_unknown_network_mode_is_reported(monkeypatch: pytest.MonkeyPatch) ->
 
 NEIGHBOUR = """
 import asyncio, pathlib, sys
-from planc_runtime.optional.backends.local.backend import LocalBackend
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.testing.cluster_fixture import ClusterFixture

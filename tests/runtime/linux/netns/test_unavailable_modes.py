@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from planc_host.network_mode_variable import VARIABLE
-from planc_runtime.optional.linux.detection.network_setup_hints import remedies
+from planc_runtime.linux.detection.network_setup_hints import remedies
 from support import denied
 
 pytestmark = pytest.mark.system
@@ -42,7 +42,7 @@ def _examined(done: "subprocess.CompletedProcess[str]") -> dict[str, Any]:
     return found
 
 
-DOCTOR = (sys.executable, "-m", "planc_runtime.optional.doctor", "--format", "json")
+DOCTOR = (sys.executable, "-m", "planc_runtime.doctor.linux_report", "--format", "json")
 
 
 def test_the_doctor_names_the_setting_that_refuses() -> None:
@@ -95,7 +95,7 @@ def test_without_seccomp_there_is_no_proxy_and_no_slow_disk() -> None:
 
 REQUIRING = """
 import asyncio, tempfile, pathlib
-from planc_runtime.optional.backends.local.backend import LocalBackend
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.faults.capability_checks import require
 

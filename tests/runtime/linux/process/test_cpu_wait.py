@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.optional.linux.process import cpu_contention_meter
-from planc_runtime.optional.linux.process.cpu_contention_meter import CpuWaitMeter
+from planc_runtime.linux.process import cpu_contention_meter
+from planc_runtime.linux.process.cpu_contention_meter import CpuWaitMeter
 
 SUPERVISOR, NODE, STRANGER = 10, 11, 12
 

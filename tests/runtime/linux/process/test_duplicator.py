@@ -6,8 +6,8 @@ from contextlib import closing
 
 import pytest
 
-from planc_runtime.optional.linux.syscalls.caller_sockets import Duplicator, duplicate_descriptor
-from planc_runtime.optional.linux.syscalls.seccomp import Call
+from planc_runtime.linux.syscalls.caller_sockets import Duplicator, duplicate_descriptor
+from planc_runtime.linux.syscalls.seccomp import Call
 
 pytestmark = pytest.mark.process
 

@@ -4,7 +4,7 @@ import signal
 
 import pytest
 
-from planc_runtime.optional.linux.process import process_tree_signals, procfs
+from planc_runtime.linux.process import process_tree_signals, procfs
 
 
 @pytest.fixture

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.optional.linux.process import procfs
+from planc_runtime.linux.process import procfs
 
 
 @pytest.mark.system

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings
-from planc_runtime.optional.backends.local.backend import LocalBackend
-from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.linux.detection import network_mode
 from planc_runtime.testing.cluster_fixture import ClusterFixture
 
 Play = Callable[[Callable[[ClusterFixture], Awaitable[Any]]], Any]

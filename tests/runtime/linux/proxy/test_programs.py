@@ -19,11 +19,11 @@ import pytest
 from tests.runtime.backends.local.conftest import whole_lines
 from tests.runtime.backends.local.test_etcd import Etcd
 
-from planc_runtime.clients.command_transport import run
+from planc_runtime.clients.programs.command_transport import run
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import LinkRule
-from planc_runtime.optional.linux.process import procfs
+from planc_runtime.linux.process import procfs
 from planc_runtime.testing.cluster_fixture import ClusterFixture
 from support.pidfd import pidfd_open
 
@@ -306,7 +306,7 @@ def _await_end(pid: int) -> None:
 
 VICTIM = """
 import asyncio, sys, pathlib
-from planc_runtime.optional.backends.local.backend import LocalBackend
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.testing.cluster_fixture import ClusterFixture

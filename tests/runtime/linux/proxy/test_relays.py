@@ -12,9 +12,9 @@ from collections.abc import Awaitable, Callable
 
 import pytest
 
-from planc_runtime.optional.linux.proxy.connection_relay import Relay
-from planc_runtime.optional.linux.proxy.link_state import Link
-from planc_runtime.optional.linux.proxy.listener import Listener
+from planc_runtime.linux.proxy.connection_relay import Relay
+from planc_runtime.linux.proxy.link_state import Link
+from planc_runtime.linux.proxy.listener import Listener
 
 pytestmark = pytest.mark.system
 

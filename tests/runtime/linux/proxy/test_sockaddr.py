@@ -7,7 +7,7 @@ import struct
 
 import pytest
 
-from planc_runtime.optional.linux.proxy import sockaddr
+from planc_runtime.linux.proxy import sockaddr
 
 pytestmark = pytest.mark.system
 

@@ -3,7 +3,7 @@ import socket
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.optional.linux.supervisor.json_lines import LineBuffer, Outbox, encode
+from planc_runtime.linux.supervisor.json_lines import LineBuffer, Outbox, encode
 
 messages = st.lists(
     st.dictionaries(st.text(), st.one_of(st.text(), st.integers(), st.booleans())), max_size=5

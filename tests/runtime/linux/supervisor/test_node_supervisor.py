@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.optional.linux.supervisor.json_lines import LineBuffer, Message
-from planc_runtime.optional.linux.supervisor.node_supervisor import NodeSupervisor
-from planc_runtime.optional.linux.supervisor.world_supervisor import _supervise_node
+from planc_runtime.linux.supervisor.json_lines import LineBuffer, Message
+from planc_runtime.linux.supervisor.node_supervisor import NodeSupervisor
+from planc_runtime.linux.supervisor.world_supervisor import _supervise_node
 
 from ...backends.local.conftest import MARK, eventually_sync, marked, wait_gone
 

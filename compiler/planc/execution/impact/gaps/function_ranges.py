@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from planc.tools.diff.referenced_code_discovery import parse_python
+from planc.tools.diff.files.referenced_code_discovery import parse_python
 
 _GO_FUNCTION = re.compile(r"func\s+(?:\(\s*(?:\w+\s+)?\*?([\w.]+)[^)]*\)\s*)?(\w+)")
 _GO_STRING_OR_COMMENT = re.compile(

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from planc.execution.impact.gaps.coverage_reader import FileCoverage
 from planc.execution.impact.gaps.function_ranges import Function, find_functions, is_docstring
 from planc.execution.impact.work_tree import WorkTree
-from planc.tools.diff.referenced_code_discovery import parse_python
+from planc.tools.diff.files.referenced_code_discovery import parse_python
 
 
 @dataclass(frozen=True)

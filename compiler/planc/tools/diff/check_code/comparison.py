@@ -14,9 +14,9 @@ from planc.source.span import Span
 from planc.tools.diff.change import DIFFERENT, Change, ScenarioRef
 from planc.tools.diff.check_code.reader import CheckCode, Place
 from planc.tools.diff.check_code.references import CheckReference, Kind, check_references
-from planc.tools.diff.declaration_usage import DeclarationUsage
 from planc.tools.diff.digests import digest
-from planc.tools.diff.revision_snapshot import Revision, Snapshot
+from planc.tools.diff.revisions.declaration_usage import DeclarationUsage
+from planc.tools.diff.revisions.revision_snapshot import Revision, Snapshot
 from planc_vocabulary.phrases import first_few
 
 _MAX_LISTED_PLACES = 10

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
 
 from planc.tools.diff.check_code.python_modules import CACHED_STATEMENTS, is_inert
-from planc.tools.diff.file_trees import Tree, joined
+from planc.tools.diff.files.file_trees import Tree, joined
 from planc_host.path_containment import is_below
 
 EXTENSION = re.compile(r"\.[A-Za-z]\w*$")

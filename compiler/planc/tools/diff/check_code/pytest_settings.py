@@ -9,7 +9,7 @@ import tomllib
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
-from planc.tools.diff.file_trees import Tree, ancestors, joined
+from planc.tools.diff.files.file_trees import Tree, ancestors, joined
 
 _SECTIONS = {
     "pytest.toml": "pytest",

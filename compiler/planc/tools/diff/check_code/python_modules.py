@@ -10,8 +10,8 @@ from collections.abc import Iterable, Iterator
 from functools import cache, cached_property
 from typing import NamedTuple
 
-from planc.tools.diff.file_trees import Tree, ancestors, joined
-from planc.tools.diff.referenced_code_discovery import parse_python
+from planc.tools.diff.files.file_trees import Tree, ancestors, joined
+from planc.tools.diff.files.referenced_code_discovery import parse_python
 
 Function = ast.FunctionDef | ast.AsyncFunctionDef
 Definition = Function | ast.ClassDef

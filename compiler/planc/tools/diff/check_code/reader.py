@@ -30,8 +30,8 @@ from planc.tools.diff.check_code.python_slice import Slice
 from planc.tools.diff.check_code.recipes import RECIPE_FILES, commands_of
 from planc.tools.diff.check_code.references import CheckReference, Kind
 from planc.tools.diff.digests import digest
-from planc.tools.diff.file_trees import ancestors, joined
-from planc.tools.diff.referenced_code_discovery import search_folders, with_schema_refs
+from planc.tools.diff.files.file_trees import ancestors, joined
+from planc.tools.diff.files.referenced_code_discovery import search_folders, with_schema_refs
 
 _WORD = re.compile(r"[\w./*@+-]+")
 _QUOTED_PATH = re.compile(r"""["'`](\.\.?/[\w./-]+|[\w./-]+\.[a-z]+)["'`]""")

@@ -11,7 +11,7 @@ from typing import Any
 
 from planc import model as m
 from planc.tools.diff.check_code.references import Kind
-from planc.tools.diff.revision_snapshot import Snapshot
+from planc.tools.diff.revisions.revision_snapshot import Snapshot
 
 _FIELDS = ("reference", "python", "model", "copies", "env_files")
 """The fields of the model that name Python code or a file."""

@@ -6,9 +6,9 @@ import operator
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from planc.tools.diff.boundary_values import UNKNOWN, constant_of
-from planc.tools.diff.canonical_form import Form
-from planc.tools.diff.strictness import field
+from planc.tools.diff.conditions.boundary_values import UNKNOWN, constant_of
+from planc.tools.diff.conditions.strictness import field
+from planc.tools.diff.normalization.canonical_form import Form
 from planc_vocabulary.grpc_statuses import REJECTIONS
 
 _CODES = ("code", "status", "exit")

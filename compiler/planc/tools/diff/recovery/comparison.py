@@ -8,13 +8,19 @@ from itertools import product, zip_longest
 
 from planc import model as m
 from planc.source.span import Span
-from planc.tools.diff.boundary_values import items
-from planc.tools.diff.canonical_form import Canonicalizer, Env, Form, ordered, similarity
 from planc.tools.diff.change import NEUTRAL, STRONGER, Change, ScenarioRef
-from planc.tools.diff.entity_matching import LocatedScenario
+from planc.tools.diff.conditions.boundary_values import items
+from planc.tools.diff.declarations.entity_matching import LocatedScenario
+from planc.tools.diff.normalization.canonical_form import (
+    Canonicalizer,
+    Env,
+    Form,
+    ordered,
+    similarity,
+)
 from planc.tools.diff.recovery.exemption_rules import RULES, Cause, TracedTest
 from planc.tools.diff.recovery.scenario_trace import trace
-from planc.tools.diff.revision_snapshot import Revision
+from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc_vocabulary.recovery_exemptions import Exemption
 
 Sides = tuple[Revision, Revision]

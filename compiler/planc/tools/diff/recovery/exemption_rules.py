@@ -8,9 +8,9 @@ from functools import cached_property
 from math import inf
 
 from planc import model as m
-from planc.tools.diff.canonical_form import Form, contains
+from planc.tools.diff.normalization.canonical_form import Form, contains
 from planc.tools.diff.recovery.scenario_trace import Bound, Fault, Lines, Trace
-from planc.tools.diff.revision_snapshot import Revision
+from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc_vocabulary import recovery_exemptions as table
 from planc_vocabulary.hunt_faults import HUNTED
 from planc_vocabulary.measures import MEASURES

@@ -8,12 +8,12 @@ from dataclasses import dataclass, field, replace
 from hashlib import sha256
 
 from planc import model as m
-from planc.analysis.constant_folding import fold
+from planc.analysis.expressions.constant_folding import fold
 from planc.model.blocks import definitions
-from planc.tools.diff import strictness
-from planc.tools.diff.boundary_values import items
-from planc.tools.diff.canonical_form import Canonicalizer, Env, Form, is_deep
-from planc.tools.diff.fault_comparison import ends
+from planc.tools.diff.conditions import strictness
+from planc.tools.diff.conditions.boundary_values import items
+from planc.tools.diff.normalization.canonical_form import Canonicalizer, Env, Form, is_deep
+from planc.tools.diff.statements.fault_comparison import ends
 
 _MOST_RECENT = 64
 

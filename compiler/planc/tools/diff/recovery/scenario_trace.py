@@ -13,11 +13,11 @@ from math import inf
 from planc import model as m
 from planc.model.timeline import BRANCHES, Guesses, Timed, timed_statements
 from planc.source.span import Span
-from planc.tools.diff.canonical_form import Canonicalizer, Env, Form, contains
-from planc.tools.diff.fault_comparison import ends
+from planc.tools.diff.normalization.canonical_form import Canonicalizer, Env, Form, contains
 from planc.tools.diff.recovery.accepted_errors import accepts_error, subforms
 from planc.tools.diff.recovery.form_values import FormValues, bounds_of
-from planc.tools.diff.revision_snapshot import Revision
+from planc.tools.diff.revisions.revision_snapshot import Revision
+from planc.tools.diff.statements.fault_comparison import ends
 from planc_vocabulary.faults import FAULTS, HEALED_BY, HEALING_FAULTS, SELF_HEALING
 
 _GUESSES = Guesses(
@@ -51,7 +51,7 @@ class Fault:
 
 
 @dataclass
-class Request:
+class TracedRequest:
     operation: Form
     lines: Lines
     time: float
@@ -82,7 +82,7 @@ class Load:
 class Trace:
     loads: list[Load] = field(default_factory=list)
     faults: list[Fault] = field(default_factory=list)
-    requests: list[Request] = field(default_factory=list)
+    requests: list[TracedRequest] = field(default_factory=list)
     bounds: list[Bound] = field(default_factory=list)
 
 
@@ -101,7 +101,7 @@ class _Tracer:
         self.side = side
         self.trace = Trace()
         self.heals: list[Fault] = []
-        self.latest: dict[Form, Request] = {}
+        self.latest: dict[Form, TracedRequest] = {}
         """The last request for each form of a named response."""
 
     def add(self, timed: _Timed) -> None:
@@ -216,7 +216,7 @@ class _Tracer:
                 operation = timed.values.form((call.method, call.url))
             case _:
                 return
-        self.latest[reply] = Request(operation, _lines(timed), now, accepts)
+        self.latest[reply] = TracedRequest(operation, _lines(timed), now, accepts)
         self.trace.requests.append(self.latest[reply])
 
 

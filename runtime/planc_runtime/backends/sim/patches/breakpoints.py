@@ -10,11 +10,11 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
-from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.halt_errors import program_line
 from planc_runtime.backends.sim.patches.patcher import Patches
-from planc_runtime.backends.sim.process import Process
-from planc_runtime.debugger import stop
+from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.process import Process
+from planc_runtime.session.debugger import stop
 
 
 def apply(patches: Patches) -> None:

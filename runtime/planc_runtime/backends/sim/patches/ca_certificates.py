@@ -12,8 +12,8 @@ import ssl
 from collections.abc import Callable
 from typing import Any
 
-from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.patches.patcher import Patches
+from planc_runtime.backends.sim.processes.current_process import PROCESS
 
 _DEFERRED_ATTRIBUTE = "planc_authorities"
 """The context attribute that lists the files whose loading was deferred."""

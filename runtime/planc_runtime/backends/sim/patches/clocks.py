@@ -10,11 +10,11 @@ import time
 import timeit
 from typing import Any
 
-from planc_runtime.backends.sim import blocking_retry_loops
-from planc_runtime.backends.sim.clock import EPOCH
-from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.process import Process
+from planc_runtime.backends.sim.scheduling import blocking_retry_loops
+from planc_runtime.backends.sim.scheduling.clock import EPOCH
 
 _NANO = 1_000_000_000
 _WALL_CLOCKS = (time.CLOCK_REALTIME, getattr(time, "CLOCK_TAI", None))

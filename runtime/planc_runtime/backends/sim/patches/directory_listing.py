@@ -8,8 +8,8 @@ from typing import Any
 
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.patches.path_operations import absolute_path
-from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.real_filesystem import path_of
+from planc_runtime.backends.sim.processes.process import Process
+from planc_runtime.backends.sim.storage.real_filesystem import path_of
 
 _scandir = os.scandir
 
@@ -31,7 +31,7 @@ def _entries(process: Process, given: Any) -> list[Any]:
         entries: list[Any] = sorted(found, key=lambda entry: entry.name)
     if folder == given:
         return entries
-    return [Entry(e, e.name if is_open else os.path.join(given, e.name)) for e in entries]
+    return [ListedEntry(e, e.name if is_open else os.path.join(given, e.name)) for e in entries]
 
 
 def _fspath_or_fd(path: Any) -> Any:
@@ -61,7 +61,7 @@ class Listing:
         self._entries = iter(())
 
 
-class Entry:
+class ListedEntry:
     """An `os.DirEntry` whose path begins with the path that the node passed."""
 
     def __init__(self, true: os.DirEntry[Any], path: Any) -> None:

@@ -5,10 +5,10 @@ from __future__ import annotations
 import os
 from typing import Any
 
-from planc_runtime.backends.sim.file_descriptors import descriptors
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.patches.path_operations import absolute_path
-from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.processes.process import Process
+from planc_runtime.backends.sim.storage.file_descriptors import descriptors
 
 _BLOCK = 4096
 _BLOCKS = 16 << 30 >> 12

@@ -5,13 +5,13 @@ from __future__ import annotations
 import os
 from typing import Any
 
-from planc_runtime.backends.sim.clock import EPOCH
-from planc_runtime.backends.sim.file_descriptors import descriptors
-from planc_runtime.backends.sim.file_durability_model import File
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.patches.path_operations import absolute_path
-from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.real_filesystem import key_of, real
+from planc_runtime.backends.sim.processes.process import Process
+from planc_runtime.backends.sim.scheduling.clock import EPOCH
+from planc_runtime.backends.sim.storage.file_descriptors import descriptors
+from planc_runtime.backends.sim.storage.file_durability_model import File
+from planc_runtime.backends.sim.storage.real_filesystem import key_of, real
 
 _NANO = 1_000_000_000
 _real = {name: getattr(real, name) for name in ("stat", "lstat", "fstat", "utime")}

@@ -15,19 +15,19 @@ from collections.abc import Callable
 from typing import Any
 
 from planc_host.system_calls.descriptors import SYNC_COMMANDS
-from planc_runtime.backends.sim import file_calls
-from planc_runtime.backends.sim.current_process import PROCESS
-from planc_runtime.backends.sim.file_descriptors import (
+from planc_runtime.backends.sim.faults.io_steps import file_step
+from planc_runtime.backends.sim.patches.patcher import Patches, per_process
+from planc_runtime.backends.sim.patches.path_operations import absolute_path
+from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.process import Process
+from planc_runtime.backends.sim.storage import file_calls
+from planc_runtime.backends.sim.storage.file_descriptors import (
     Descriptor,
     descriptor_of,
     descriptors,
     open_path,
 )
-from planc_runtime.backends.sim.io_steps import file_step
-from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.patches.path_operations import absolute_path
-from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.real_filesystem import real
+from planc_runtime.backends.sim.storage.real_filesystem import real
 from planc_vocabulary.io_steps import Verb
 
 _fcntl = fcntl.fcntl

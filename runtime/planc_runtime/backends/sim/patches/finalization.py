@@ -8,10 +8,10 @@ import weakref
 from types import FrameType
 from typing import Any
 
-from planc_runtime.backends.sim.current_process import PROCESS
-from planc_runtime.backends.sim.owned_finalizers import owned_by
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.owned_finalizers import owned_by
+from planc_runtime.backends.sim.processes.process import Process
 
 
 def apply(patches: Patches) -> None:

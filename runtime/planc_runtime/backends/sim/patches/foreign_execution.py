@@ -17,7 +17,7 @@ from typing import Any
 
 from planc_host.platform_support import ON_LOCAL
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.backends.sim.unsupported import raise_unsupported, unsupported_function
 
 _HELP = f"run the plan with {ON_LOCAL}, where nodes are real processes"

@@ -11,9 +11,9 @@ import sys
 import weakref
 from typing import Any
 
-from planc_runtime.backends.sim.current_process import PROCESS
-from planc_runtime.backends.sim.node_process_lifecycle import Incarnation
 from planc_runtime.backends.sim.patches.patcher import Patches
+from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.node_process_lifecycle import Incarnation
 
 
 class NodeStream:

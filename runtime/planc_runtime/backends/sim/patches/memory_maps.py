@@ -7,11 +7,15 @@ import mmap
 import weakref
 from typing import Any, Self
 
-from planc_runtime.backends.sim.current_process import PROCESS
-from planc_runtime.backends.sim.file_descriptors import Descriptor, descriptor_of, descriptors
-from planc_runtime.backends.sim.io_steps import cannot_see
+from planc_runtime.backends.sim.faults.io_steps import cannot_see
 from planc_runtime.backends.sim.patches.patcher import Patches
-from planc_runtime.backends.sim.real_filesystem import path_of, real
+from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.storage.file_descriptors import (
+    Descriptor,
+    descriptor_of,
+    descriptors,
+)
+from planc_runtime.backends.sim.storage.real_filesystem import path_of, real
 from planc_runtime.interfaces.io_steps import Unseen
 
 _RealMap = mmap.mmap

@@ -10,7 +10,10 @@ import sys
 from collections.abc import Collection, Mapping
 from typing import Any, NamedTuple
 
-from planc_runtime.backends.sim.package_sharing_policy import is_always_shared, is_installed
+from planc_runtime.backends.sim.processes.package_sharing_policy import (
+    is_always_shared,
+    is_installed,
+)
 
 _SIM_PACKAGE = "planc_runtime.backends.sim"
 

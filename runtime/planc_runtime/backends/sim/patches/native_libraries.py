@@ -10,10 +10,10 @@ import traceback
 from functools import partial, wraps
 from typing import Any
 
-from planc_runtime.backends.sim.current_process import PROCESS
-from planc_runtime.backends.sim.native_sockets import HELP
+from planc_runtime.backends.sim.networking.native_sockets import HELP
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.backends.sim.unsupported import unsupported_function
 
 _GRPC = ("server", "insecure_channel", "secure_channel")

@@ -9,7 +9,7 @@ import asyncio
 from typing import Any
 
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.backends.sim.unsupported import raise_unsupported
 
 _LOOPS = (

@@ -14,9 +14,9 @@ from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from types import BuiltinFunctionType
 from typing import Any
 
-from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.patches.module_references import ModuleReferences
+from planc_runtime.backends.sim.processes.current_process import PROCESS
 
 _REFERENCES: dict[frozenset[int], ModuleReferences] = defaultdict(ModuleReferences)
 """The index for each set of patched functions."""

@@ -14,9 +14,12 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from planc_runtime.backends.sim import file_calls
-from planc_runtime.backends.sim.current_process import PROCESS
-from planc_runtime.backends.sim.file_descriptors import (
+from planc_runtime.backends.sim.faults.io_steps import FileCall, file_step
+from planc_runtime.backends.sim.patches.patcher import Patches, per_process
+from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.process import Process
+from planc_runtime.backends.sim.storage import file_calls
+from planc_runtime.backends.sim.storage.file_descriptors import (
     WRITING_FLAGS,
     WRITING_MODES,
     Descriptor,
@@ -26,10 +29,7 @@ from planc_runtime.backends.sim.file_descriptors import (
     unlink_before_rename,
     wrap_raw_file,
 )
-from planc_runtime.backends.sim.io_steps import FileCall, file_step
-from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.real_filesystem import (
+from planc_runtime.backends.sim.storage.real_filesystem import (
     REAL_OPEN,
     key_of,
     path_of,

@@ -11,12 +11,12 @@ from dataclasses import dataclass
 from select import POLLERR, POLLHUP, POLLIN, POLLNVAL, POLLOUT, POLLPRI
 from typing import Any, Self
 
-from planc_runtime.backends.sim.loop_scheduling import QUANTUM
+from planc_runtime.backends.sim.networking.socket_table import descriptor_number
+from planc_runtime.backends.sim.networking.sockets import FIRST_DESCRIPTOR, os_error
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.readiness import Watch
-from planc_runtime.backends.sim.socket_table import descriptor_number
-from planc_runtime.backends.sim.sockets import FIRST_DESCRIPTOR, os_error
+from planc_runtime.backends.sim.processes.process import Process
+from planc_runtime.backends.sim.scheduling.loop_scheduling import QUANTUM
+from planc_runtime.backends.sim.scheduling.readiness import Watch
 from planc_runtime.backends.sim.unsupported import unsupported_function
 
 _DEFAULT_EVENTS = POLLIN | POLLPRI | POLLOUT

@@ -10,10 +10,10 @@ import sys
 from contextvars import copy_context
 from typing import Any
 
-from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.process import Process
 
 _HOST = os.uname()
 _ARCHITECTURE = (f"{sys.maxsize.bit_length() + 1}bit", "ELF")

@@ -10,9 +10,9 @@ import uuid
 from types import FunctionType
 from typing import Any
 
-from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.process import Process
 
 _MODULE_FUNCTIONS = [
     name

@@ -15,14 +15,14 @@ from typing import Any
 
 from planc_host.platform_support import MACOS, host_system
 from planc_host.system_calls.error_texts import error_number
-from planc_runtime.backends.sim import dns, socket_calls
-from planc_runtime.backends.sim.current_process import PROCESS
+from planc_runtime.backends.sim.networking import dns, socket_calls
+from planc_runtime.backends.sim.networking.raw_tcp import RawStream
+from planc_runtime.backends.sim.networking.sockets import LINGER
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.raw_tcp import RawStream
-from planc_runtime.backends.sim.readiness import HELP, Watch
-from planc_runtime.backends.sim.real_filesystem import status
-from planc_runtime.backends.sim.sockets import LINGER
+from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.process import Process
+from planc_runtime.backends.sim.scheduling.readiness import HELP, Watch
+from planc_runtime.backends.sim.storage.real_filesystem import status
 from planc_runtime.backends.sim.unsupported import unsupported_function
 
 _RECEIVING = ("accept", "recv", "recv_into", "recvfrom", "recvfrom_into", "recvmsg")

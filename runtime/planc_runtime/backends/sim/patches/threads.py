@@ -10,10 +10,10 @@ import threading
 from contextvars import Context, copy_context
 from typing import Any
 
-from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.threads import MAIN, Lock, SimThread
+from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.process import Process
+from planc_runtime.backends.sim.scheduling.threads import MAIN, Lock, SimThread
 
 
 def apply(patches: Patches) -> None:

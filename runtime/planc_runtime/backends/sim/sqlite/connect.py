@@ -8,7 +8,7 @@ from urllib.parse import quote, unquote, urlsplit
 
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.patches.path_operations import absolute_path
-from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.backends.sim.sqlite.vfs import NAME, installed
 
 _URI = 6

@@ -5,13 +5,13 @@ from __future__ import annotations
 import ctypes
 import os
 
-from planc_runtime.backends.sim import file_calls
-from planc_runtime.backends.sim.file_descriptors import Descriptor, open_path
-from planc_runtime.backends.sim.io_steps import file_step
-from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.real_filesystem import path_of, real
+from planc_runtime.backends.sim.faults.io_steps import file_step
+from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.backends.sim.sqlite.c_api import IOERR_READ, IOERR_SHORT_READ, OK
 from planc_runtime.backends.sim.sqlite.locks import Locks
+from planc_runtime.backends.sim.storage import file_calls
+from planc_runtime.backends.sim.storage.file_descriptors import Descriptor, open_path
+from planc_runtime.backends.sim.storage.real_filesystem import path_of, real
 from planc_vocabulary.io_steps import Verb
 
 _locks: dict[str, Locks] = {}

@@ -10,15 +10,15 @@ from collections.abc import Callable
 from functools import cache
 from typing import Any
 
-from planc_runtime.backends.sim import file_calls
-from planc_runtime.backends.sim.current_process import PROCESS
-from planc_runtime.backends.sim.file_descriptors import Descriptor, begin_sync, open_path
-from planc_runtime.backends.sim.io_steps import file_step
+from planc_runtime.backends.sim.faults.io_steps import file_step
 from planc_runtime.backends.sim.patches.path_operations import absolute_path
-from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.real_filesystem import real, status
+from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.backends.sim.sqlite import c_api as c
 from planc_runtime.backends.sim.sqlite.files import DatabaseFile
+from planc_runtime.backends.sim.storage import file_calls
+from planc_runtime.backends.sim.storage.file_descriptors import Descriptor, begin_sync, open_path
+from planc_runtime.backends.sim.storage.real_filesystem import real, status
 from planc_vocabulary.io_steps import Verb
 
 NAME = "planc"

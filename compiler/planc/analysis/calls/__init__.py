@@ -1,0 +1,1 @@
+"""Analysis of calls: client operations, HTTP requests, commands and Python functions."""

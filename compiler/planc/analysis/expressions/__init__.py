@@ -1,0 +1,1 @@
+"""Resolution, type checking and constant folding of expressions."""

@@ -1,0 +1,26 @@
+"""Abstract base class of the expression type checker, which its helper modules import to avoid a
+cycle.
+"""
+
+from __future__ import annotations
+
+from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.expressions.expression_checks import ExpressionChecks
+from planc.analysis.expressions.name_resolution import NameResolver
+from planc.analysis.loading.python_module_checks import PythonModules
+from planc.analysis.names.symbol_tables import Symbol
+
+
+class ResolverBase(ExpressionChecks):
+    """Name resolution and checks, with `analyse` left abstract.
+
+    The resolvers for operators, functions and members call `analyse` on their operands. They depend
+    on this class, and not on `ExpressionResolver`, which dispatches to them.
+    """
+
+    def __init__(
+        self, problems: DiagnosticSink, registry: dict[str, Symbol], modules: PythonModules | None
+    ) -> None:
+        super().__init__(problems)
+        self.modules = modules
+        self.names = NameResolver(self, problems, registry, modules.project if modules else None)

@@ -1,0 +1,1 @@
+"""Analysis of the statements that inject faults or upgrade nodes."""

@@ -1,0 +1,1 @@
+"""The declared names and their scopes, and which declarations a scenario needs."""

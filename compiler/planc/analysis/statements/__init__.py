@@ -1,0 +1,1 @@
+"""Analysis of statements, such as `run`, `let`, `expect` and `explore together`."""

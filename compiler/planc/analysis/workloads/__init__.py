@@ -1,0 +1,1 @@
+"""Analysis of `workload`, with its generated values, its subscribers or its test command."""

@@ -1,1 +1,0 @@
-"""The arguments and the terminal output of the optional commands."""

@@ -1,0 +1,1 @@
+"""The rules that decide which of two conditions, schemas or numbers is stricter."""

@@ -1,0 +1,1 @@
+"""Matching and comparison of declarations, such as services, clients, workloads and mocks."""

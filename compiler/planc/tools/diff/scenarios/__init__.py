@@ -1,0 +1,1 @@
+"""Comparison of scenarios: their settings, their tags and their tables of cases."""

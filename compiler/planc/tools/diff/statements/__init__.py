@@ -1,0 +1,1 @@
+"""Comparison of statements and their blocks, such as faults, calls and expectations."""

@@ -1,1 +1,0 @@
-"""Readers of the formats that only optional parts need: Compose and protobuf."""

@@ -1,0 +1,1 @@
+"""Simulated processes: their start, their exit, and their own modules and objects."""

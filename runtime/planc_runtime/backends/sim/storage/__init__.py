@@ -1,0 +1,1 @@
+"""The simulated disk, which tracks what a power cut leaves of files and directories."""

@@ -1,0 +1,1 @@
+"""Flows, the operations that call other operations of their client."""

@@ -1,0 +1,1 @@
+"""Logins with `auth`, and the sessions that they open."""

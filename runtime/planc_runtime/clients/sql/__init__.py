@@ -1,0 +1,1 @@
+"""The SQL client, on any driver of the Python Database API."""

@@ -1,0 +1,1 @@
+"""Subscribers, and the clients of WebSocket and server-sent events."""

@@ -1,0 +1,1 @@
+"""TCP connections and their pool, and the client of line-based protocols."""

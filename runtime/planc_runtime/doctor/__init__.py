@@ -1,0 +1,1 @@
+"""The report of `planc doctor`, which says which backends work on this host."""

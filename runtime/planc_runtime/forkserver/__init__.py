@@ -1,0 +1,1 @@
+"""The process that the commands start, and whose forks are their sessions."""

@@ -1,1 +1,0 @@
-"""The statement `explore together`; see docs/internals/overlaps.md."""

@@ -1,0 +1,548 @@
+"""Expression tree nodes for string templates, logic, records, lists, ranges and function calls."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import pairwise
+from typing import Any, ClassVar
+
+from planc_runtime.errors import CannotRun
+from planc_runtime.plan.expressions.expr import (
+    AsyncExpr,
+    Binary,
+    Binding,
+    Expr,
+    NamedValue,
+    cell_texts_of,
+    describe,
+    only_expressions,
+    operand,
+    prefetch,
+    subexpressions,
+    value_of,
+)
+from planc_runtime.plan.expressions.truth import (
+    LIST_CONDITIONS,
+    checked_list,
+    either_is,
+    is_true,
+    require_each_node,
+)
+from planc_runtime.plan.expressions.written_cells import inserted_text, inserted_value
+from planc_runtime.plan.values.cell_texts import as_typed, texts_at
+from planc_runtime.plan.values.evaluation_errors import (
+    BodyUndecodable,
+    Incomparable,
+    Missing,
+    NoColumn,
+    NodeDown,
+    Undecided,
+    WrongItems,
+)
+from planc_runtime.plan.values.nodeset import flat
+from planc_runtime.plan.values.ranges import Range
+from planc_runtime.plan.values.scope import Scope
+from planc_runtime.plan.values.value_formatting import show
+
+_OF_ITEMS = frozenset({"sorted", "min", "max", "sum"})
+_OF_TEXT = frozenset({"str", "text", "base64", "url_encode", "crlf", "unescape", "unique_key"})
+"""The functions that use their arguments as text."""
+_FORMS = frozenset({"form", "multipart"})
+"""The functions that use each field of their arguments as text."""
+_ENDS = {"first": 0, "last": -1}
+_FIXES = {
+    "records": "name a field, as in `sorted(rows by id)` or `max(rows.id)`",
+    "strings": "convert them with `int` or `float` where they are read",
+}
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Text(Expr):
+    """A string template. Pieces that are strings are literal, and the others are interpolated."""
+
+    pieces: tuple[Any, ...]
+
+    def value(self, scope: Scope) -> str:
+        return "".join(inserted_text(piece, scope) for piece in self.pieces)
+
+    def describe(self) -> str:
+        inner = (p if isinstance(p, str) else "{" + describe(p) + "}" for p in self.pieces)
+        return '"' + "".join(inner) + '"'
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(*self.pieces)
+
+
+async def _fetch_if(is_needed: Callable[[], bool], part: Any, scope: Scope) -> None:
+    """Fetch an operand. As in Python, a guard before it can keep the user's code from running."""
+    fetched = [each for each in subexpressions(part) if isinstance(each, AsyncExpr)]
+    try:
+        is_skipped = any(each.runs_user_code for each in fetched) and not is_needed()
+    except Missing as missing:
+        is_skipped = not isinstance(missing, NodeDown)
+    if is_skipped:
+        scope.readings.update(dict.fromkeys(map(id, fetched), Missing("it was not needed")))
+    else:
+        await prefetch(part, scope)
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Chain(Expr):
+    """`a < b < c`, in which `b` is evaluated once. The operators stand between the operands."""
+
+    terms: tuple[Any, ...]
+
+    def value(self, scope: Scope) -> bool:
+        operands = (
+            NamedValue(value_of(each, scope), operand(each, Binding.SUM))
+            for each in self.terms[::2]
+        )
+        return all(
+            Binary(symbol.removeprefix("not "), *sides).value(scope) != symbol.startswith("not ")
+            for symbol, sides in zip(self.terms[1::2], pairwise(operands), strict=True)
+        )
+
+    def binding(self) -> Binding:
+        return Binding.COMPARISON
+
+    def describe(self) -> str:
+        terms = enumerate(self.terms)
+        return " ".join(each if at % 2 else operand(each, Binding.SUM) for at, each in terms)
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(*self.terms)
+
+    def witness(self, scope: Scope) -> Iterator[str]:
+        for side in self.parts():
+            yield from side.witness(scope)
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Both(Expr):
+    """`a and b`, with short-circuit evaluation."""
+
+    left: Any
+    right: Any
+    deciding: ClassVar[bool] = False
+    """The value of the left side after which the right side is not needed."""
+
+    def value(self, scope: Scope) -> bool:
+        return not either_is(False, self.left, self.right, scope)
+
+    async def prefetch(self, scope: Scope) -> None:
+        await prefetch(self.left, scope)
+        await _fetch_if(lambda: is_true(self.left, scope) is not self.deciding, self.right, scope)
+
+    def binding(self) -> Binding:
+        return Binding.AND
+
+    def describe(self) -> str:
+        return f"{operand(self.left, Binding.AND)} and {operand(self.right, Binding.AND)}"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(self.left, self.right)
+
+    def witness(self, scope: Scope) -> Iterator[str]:
+        for side in self.parts():
+            yield from side.witness(scope)
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Either(Both):
+    """`a or b`."""
+
+    deciding = True
+
+    def value(self, scope: Scope) -> bool:
+        return either_is(True, self.left, self.right, scope)
+
+    def binding(self) -> Binding:
+        return Binding.OR
+
+    def describe(self) -> str:
+        return f"{operand(self.left, Binding.OR)} or {operand(self.right, Binding.OR)}"
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Negate(Expr):
+    """`not a`."""
+
+    inner: Any
+
+    def value(self, scope: Scope) -> bool:
+        return not is_true(self.inner, scope)
+
+    def binding(self) -> Binding:
+        return Binding.NOT
+
+    def describe(self) -> str:
+        return f"not {operand(self.inner, Binding.NOT)}"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(self.inner)
+
+    def witness(self, scope: Scope) -> Iterator[str]:
+        for side in self.parts():
+            yield from side.witness(scope)
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class OrNone(Expr):
+    """`x or none`: evaluates to none if `x` is missing."""
+
+    inner: Any
+
+    def value(self, scope: Scope) -> Any:
+        try:
+            return value_of(self.inner, scope)
+        except NoColumn, WrongItems, Incomparable, BodyUndecodable, Undecided:
+            raise
+        except Missing as missing:
+            scope.replaced.append(missing)
+            return None
+
+    def cell_texts(self, scope: Scope) -> Any:
+        return cell_texts_of(self.inner, scope)
+
+    def binding(self) -> Binding:
+        return Binding.OR
+
+    def describe(self) -> str:
+        return f"{describe(self.inner)} or none"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(self.inner)
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class OrElse(OrNone):
+    """`x or DEFAULT`: evaluates to the default if `x` is missing or none.
+
+    Between two conditions it is the logical `or`, because their types may be known only now.
+    """
+
+    default: Any
+
+    def value(self, scope: Scope) -> Any:
+        found = OrNone.value(self, scope)
+        if found is False and isinstance(self.default, Expr):
+            return self.default.value(scope) is True
+        return value_of(self.default, scope) if found is None else found
+
+    async def prefetch(self, scope: Scope) -> None:
+        await prefetch(self.inner, scope)
+        await _fetch_if(lambda: not OrNone.value(self, scope), self.default, scope)
+
+    def cell_texts(self, scope: Scope) -> Any:
+        if (default := cell_texts_of(self.default, scope)) and OrNone.value(self, scope) is None:
+            return default
+        return cell_texts_of(self.inner, scope)
+
+    def binding(self) -> Binding:
+        return Binding.ATOM
+
+    def describe(self) -> str:
+        return f"({describe(self.inner)} or {describe(self.default)})"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(self.inner, self.default)
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class IfElse(Expr):
+    """`if C then A else B`."""
+
+    condition: Any
+    then: Any
+    otherwise: Any
+
+    def value(self, scope: Scope) -> Any:
+        holds = is_true(self.condition, scope)
+        return value_of(self.then if holds else self.otherwise, scope)
+
+    async def prefetch(self, scope: Scope) -> None:
+        await prefetch(self.condition, scope)
+        await _fetch_if(lambda: is_true(self.condition, scope), self.then, scope)
+        await _fetch_if(lambda: not is_true(self.condition, scope), self.otherwise, scope)
+
+    def cell_texts(self, scope: Scope) -> Any:
+        then, otherwise = cell_texts_of(self.then, scope), cell_texts_of(self.otherwise, scope)
+        if not (then or otherwise):
+            return None
+        return then if is_true(self.condition, scope) else otherwise
+
+    def binding(self) -> Binding:
+        return Binding.CONDITIONAL
+
+    def describe(self) -> str:
+        chosen = f"then {describe(self.then)} else {describe(self.otherwise)}"
+        return f"if {describe(self.condition)} {chosen}"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(self.condition, self.then, self.otherwise)
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Record(Expr):
+    """`{ name: expression }`."""
+
+    fields: Mapping[str, Any]
+
+    def value(self, scope: Scope) -> dict[str, Any]:
+        return {key: deep_value(item, scope) for key, item in self.fields.items()}
+
+    def cell_texts(self, scope: Scope) -> Any:
+        return cell_texts_of(self.fields, scope)
+
+    def describe(self) -> str:
+        return "{" + ", ".join(f"{k}: {describe(v)}" for k, v in self.fields.items()) + "}"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(*self.fields.values())
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class ComputedRecord(Expr):
+    """`{ "{name}": expression }`: a record in which some names are expressions."""
+
+    fields: Mapping[Any, Any]
+
+    def value(self, scope: Scope) -> dict[str, Any]:
+        values = [deep_value(item, scope) for item in self.fields.values()]
+        return dict(zip(distinct_names(self.fields, scope), values, strict=True))
+
+    def cell_texts(self, scope: Scope) -> Any:
+        texts = cell_texts_of(list(self.fields.values()), scope)
+        return texts and dict(zip(distinct_names(self.fields, scope), texts, strict=True))
+
+    def describe(self) -> str:
+        pairs = (f"{describe(name)}: {describe(item)}" for name, item in self.fields.items())
+        return "{" + ", ".join(pairs) + "}"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(*self.fields, *self.fields.values())
+
+
+def distinct_names(
+    written: Iterable[Any], scope: Scope, fold: Callable[[str], str] = str
+) -> list[str]:
+    """Evaluate the names of a map. Raises CannotRun if a computed one would replace another."""
+    names: list[str] = []
+    seen: dict[str, Any] = {}
+    for each in written:
+        names.append(name := inserted_text(each, scope))
+        earlier = seen.setdefault(fold(name), each)
+        if earlier is not each and only_expressions(earlier, each):
+            raise CannotRun(
+                f"the names {describe(earlier)} and {describe(each)} are both {show(name)}",
+                help="use values that differ, or give one of the names a prefix",
+            )
+    return names
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Items(Expr):
+    """`[a, b]`."""
+
+    members: tuple[Any, ...]
+
+    def value(self, scope: Scope) -> Any:
+        return flat([deep_value(item, scope) for item in self.members])
+
+    def cell_texts(self, scope: Scope) -> Any:
+        return cell_texts_of(self.members, scope)
+
+    def describe(self) -> str:
+        return "[" + ", ".join(map(describe, self.members)) + "]"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(*self.members)
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Between(Expr):
+    """`3s..6s`."""
+
+    low: Any
+    high: Any
+
+    def value(self, scope: Scope) -> Range:
+        return Range(value_of(self.low, scope), value_of(self.high, scope))
+
+    def describe(self) -> str:
+        return f"{describe(self.low)}..{describe(self.high)}"
+
+    def witness(self, scope: Scope) -> Iterator[str]:
+        for end in self.parts():
+            yield from end.witness(scope)
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(self.low, self.high)
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Call(Expr):
+    """A builtin function of the language, applied to values."""
+
+    name: str
+    function: Callable[..., Any]
+    arguments: tuple[Any, ...]
+    wants_scope: bool = False
+
+    def value(self, scope: Scope) -> Any:
+        values = [self._argument(argument, scope) for argument in self.arguments]
+        if self.name not in LIST_CONDITIONS:
+            return self._apply(values, scope)
+        argument, items = self.arguments[0], values[0]
+        checked = checked_list(self.name, argument, items, scope) if scope.strict_types else items
+        result = self._apply([checked], scope)
+        require_each_node(self.name, result, argument, items, scope)
+        return result
+
+    def _apply(self, values: list[Any], scope: Scope) -> Any:
+        try:
+            return self.function(scope, *values) if self.wants_scope else self.function(*values)
+        except (TypeError, ValueError, KeyError, IndexError, ArithmeticError) as error:
+            if isinstance(error, TypeError) and (kind := self._kind_of_wrong_items(values)):
+                message = f"`{self.describe()}` is not defined for {kind}: {show(values[0])}"
+                raise WrongItems(message, help=_FIXES[kind]) from None
+            shown = ", ".join(map(show, values))
+            raise Missing(f"{self.name}({shown}) has no value: {error}") from None
+
+    def _argument(self, argument: Any, scope: Scope) -> Any:
+        if self.name in _FORMS:
+            return as_typed(value_of(argument, scope), cell_texts_of(argument, scope))
+        return (inserted_value if self.name in _OF_TEXT else value_of)(argument, scope)
+
+    def cell_texts(self, scope: Scope) -> Any:
+        if self.name not in _ENDS:
+            return None
+        return texts_at(cell_texts_of(self.arguments[0], scope), _ENDS[self.name])
+
+    def _kind_of_wrong_items(self, values: list[Any]) -> str:
+        """Items of several types, or a none among them, may be the system's fault."""
+        items = values[0] if self.name in _OF_ITEMS and len(values) == 1 else None
+        if not (isinstance(items, list | tuple) and items):
+            return ""
+        if all(isinstance(each, Mapping) for each in items):
+            return "records"
+        return "strings" if all(isinstance(each, str) for each in items) else ""
+
+    def describe(self) -> str:
+        return f"{self.name}({', '.join(map(describe, self.arguments))})"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(*self.arguments)
+
+    def witness(self, scope: Scope) -> Iterator[str]:
+        """Yield the result together with the argument values."""
+        try:
+            line = f"{self.describe()} was {show(self.value(scope))}"
+            inner = [show(value_of(argument, scope)) for argument in self.arguments]
+        except Missing:
+            yield from Expr.witness(self, scope)
+            return
+        yield f"{line}: {', '.join(inner)}" if inner != [""] else line
+
+
+def deep_value(thing: Any, scope: Scope) -> Any:
+    """Return a literal with the expressions inside it evaluated."""
+    match thing:
+        case Expr():
+            return value_of(thing, scope)
+        case Mapping():
+            return {key: deep_value(item, scope) for key, item in thing.items()}
+        case list() | tuple():
+            return [deep_value(item, scope) for item in thing]
+        case _:
+            return thing
+
+
+def text(*parts: Any) -> Expr:
+    """Build a string template from literals and values."""
+    return Text(parts)
+
+
+def both(left: Any, right: Any) -> Expr:
+    """Build `left and right`."""
+    return Both(left, right)
+
+
+def either(left: Any, right: Any) -> Expr:
+    """Build `left or right`."""
+    return Either(left, right)
+
+
+def negate(inner: Any) -> Expr:
+    """Build `not inner`."""
+    return Negate(inner)
+
+
+def is_in(part: Any, whole: Any) -> Expr:
+    """Build `part in whole`."""
+    return Binary("in", part, whole)
+
+
+def contains(whole: Any, part: Any) -> Expr:
+    """Build `whole contains part`."""
+    return Binary("contains", whole, part)
+
+
+def matches(value: Any, pattern: Any) -> Expr:
+    """Build `value matches "regular expression"`."""
+    return Binary("matches", value, pattern)
+
+
+def starts_with(whole: Any, prefix: Any) -> Expr:
+    """Build `whole starts with prefix`."""
+    return Binary("starts with", whole, prefix)
+
+
+def ends_with(whole: Any, suffix: Any) -> Expr:
+    """Build `whole ends with suffix`."""
+    return Binary("ends with", whole, suffix)
+
+
+def power(base: Any, exponent: Any) -> Expr:
+    """Build `base ** exponent`."""
+    return Binary("**", base, exponent)
+
+
+def chain(*terms: Any) -> Expr:
+    """Build a chain of comparisons: `chain(1, "<", x, "<", 3)`."""
+    return Chain(terms)
+
+
+def or_none(inner: Any) -> Expr:
+    """Build `inner or none`."""
+    return OrNone(_tested(inner))
+
+
+def or_else(inner: Any, default: Any) -> Expr:
+    """Build `inner or "default"`."""
+    return OrElse(_tested(inner), default)
+
+
+def _tested(inner: Any) -> Any:
+    return inner.for_presence_test() if isinstance(inner, Expr) else inner
+
+
+def if_else(condition: Any, then: Any, otherwise: Any) -> Expr:
+    """Build `if condition then ... else ...`."""
+    return IfElse(condition, then, otherwise)
+
+
+def record(fields: Mapping[Any, Any]) -> Expr:
+    """Build a record that holds expressions, as values or as names."""
+    return ComputedRecord(fields) if only_expressions(*fields) else Record(fields)
+
+
+def items(members: Sequence[Any]) -> Expr:
+    """Build a list that holds expressions."""
+    return Items(tuple(members))
+
+
+def between(low: Any, high: Any) -> Expr:
+    """Build a range from which a value is sampled."""
+    return Between(low, high)

@@ -1,0 +1,38 @@
+"""Helper functions with which generated test modules write quantities ("80ms") and parameterized
+SQL.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from planc_runtime.plan.expressions.compound_expr import text
+from planc_runtime.plan.expressions.expr import Expr, var
+from planc_vocabulary.decimals import number_from
+
+
+def quantity(written: str) -> float:
+    """Return the SI value of a quantity as a plain number: `quantity("80ms") == 0.08`."""
+    from planc_vocabulary.units import parse_quantity
+
+    return parse_quantity(written)
+
+
+def exact_number(written: str) -> float:
+    """Return a number that no literal of Python has: "1.000000000000000001" or "1/3"."""
+    from fractions import Fraction
+
+    return number_from(Fraction(written))
+
+
+def sql(*parts: Any) -> Expr:
+    """Build an SQL statement from strings, which are SQL, and values from `param`."""
+    return text(*parts)
+
+
+def param(value: Any) -> Any:
+    """Mark a bound parameter of `sql`, which the driver sends separately from the statement.
+
+    A string is the name of a variable in the operation's scope. Anything else is the value itself.
+    """
+    return var(value) if isinstance(value, str) else value

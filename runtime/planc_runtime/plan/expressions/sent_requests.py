@@ -1,0 +1,138 @@
+"""The requests of a workload as a list of records, each of which exists only while it is read."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from copy import copy
+from typing import Any
+from urllib.parse import urlsplit
+
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import FLOW, kind_of
+from planc_runtime.plan.declarations.entities import Client, Workload
+from planc_runtime.plan.declarations.requests import NOTHING, Http
+from planc_runtime.plan.expressions.compound_expr import deep_value
+from planc_runtime.plan.expressions.written_cells import inserted_text
+from planc_runtime.plan.functions.builtin_functions import reads_cookie
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.nodeset import Requests
+from planc_runtime.plan.values.scope import Scope
+
+_SENT_FIELDS = {"method": "method", "path": "path", "query": "path", "json": "json", "text": "body"}
+"""The part of a declared request from which each field is computed."""
+
+
+class SentRequests(Sequence[Any], Requests):  # type: ignore[misc, metaclass]
+    """It is a `list` for the functions of the language, but stores no items of its own."""
+
+    is_lazy = True
+
+    def __init__(self, client: Client | None, operations: Sequence[Operation]) -> None:
+        self._client = client
+        self.operations = operations
+
+    def __len__(self) -> int:
+        return len(self.operations)
+
+    def __iter__(self) -> Iterator[Any]:
+        return (_Record(self._client, each) for each in self.operations)
+
+    def __getitem__(self, index: Any) -> Any:
+        found = self.operations[index]
+        if isinstance(index, slice):
+            return SentRequests(self._client, found)
+        return _Record(self._client, found)
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, list) and len(self) == len(other) and list(self) == list(other)
+
+    def __mul__(self, count: Any) -> list[Any]:
+        return list(self) * int(count)
+
+    __rmul__ = __mul__
+
+    def __reduce__(self) -> tuple[type[list[Any]], tuple[list[Any]]]:
+        return list, (list(self),)
+
+    def __repr__(self) -> str:
+        return f"a list of {len(self):,} requests"
+
+
+class RequestCollector:
+    """Collector of a workload's requests, which goes through each part of the history once."""
+
+    def __init__(self, workload: str) -> None:
+        self._workload = workload
+        self._seen = 0
+        self._last_seen: Operation | None = None
+        self._own: list[Operation] = []
+        self._in_flight: dict[int, Operation] = {}
+        """The originals by their position. A value of the plan never changes, so it has copies."""
+
+    def requests(self, runs: Sequence[Workload], history: Sequence[Operation]) -> SentRequests:
+        """A flow is no request, but each of its calls is one.
+
+        The history does not say which client has sent a request, if the runs had different ones.
+        """
+        # The operations of other processes are merged into the history by their times.
+        if self._seen and history[self._seen - 1] is not self._last_seen:
+            self._seen, self._own, self._in_flight = 0, [], {}
+        for position in [at for at, each in self._in_flight.items() if each.ended >= 0]:
+            self._own[position] = self._in_flight.pop(position)
+        for each in history[self._seen :]:
+            if each.workload == self._workload and kind_of(each) != FLOW:
+                if each.ended < 0:
+                    self._in_flight[len(self._own)] = each
+                self._own.append(copy(each) if each.ended < 0 else each)
+        self._seen, self._last_seen = len(history), history[-1] if history else None
+        clients = {each.client for each in runs if each.name == self._workload}
+        return SentRequests(clients.pop() if len(clients) == 1 else None, list(self._own))
+
+
+class _Record(dict[str, Any]):
+    """One request. What was sent is computed again from its arguments, if a plan reads it."""
+
+    __slots__ = ("_declared",)
+
+    def __init__(self, client: Client | None, operation: Operation) -> None:
+        super().__init__(
+            operation=operation.f,
+            outcome=operation.outcome.value,
+            error=operation.error,
+            node=operation.display_node,
+            at=operation.invoked,
+            latency=operation.latency,
+            arguments=list(operation.args),
+            value=operation.value,
+        )
+        declared = self._declared = None if client is None else client.operations.get(operation.f)
+        is_http = declared is not None and isinstance(declared.action, Http)
+        if operation.code is not None or is_http or (client and client.over == "grpc"):
+            self["code"] = self["status"] = operation.code
+
+    def __contains__(self, name: object) -> bool:
+        if name in _SENT_FIELDS and name not in self.keys():
+            self._add_sent_field(str(name))
+        return super().__contains__(name)
+
+    def _add_sent_field(self, name: str) -> None:
+        """A field stays absent if it depends on more than the arguments, as on a cookie."""
+        if self._declared is None or not isinstance(request := self._declared.action, Http):
+            return
+        scope = Scope(dict(zip(self._declared.parameters, self["arguments"], strict=True)))
+        source = getattr(request, _SENT_FIELDS[name])
+        if reads_cookie(source):
+            return
+        with suppress(Missing):
+            if name == "method":
+                self[name] = inserted_text(source, scope).upper()
+            elif name in ("path", "query"):
+                self[name] = getattr(urlsplit(inserted_text(source, scope)), name)
+            elif name == "json" and request.body is None:
+                self[name] = None if source is NOTHING else deep_value(source, scope)
+            elif name == "text" and request.json is NOTHING:
+                self[name] = "" if source is None else inserted_text(source, scope)
+
+    def __reduce__(self) -> tuple[type[dict[str, Any]], tuple[dict[str, Any]]]:
+        return dict, ({name: self[name] for name in (*self, *_SENT_FIELDS) if name in self},)

@@ -1,0 +1,1 @@
+"""HTML pages as a browser reads them: their charsets, their elements and their forms."""

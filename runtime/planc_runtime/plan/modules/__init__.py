@@ -1,0 +1,1 @@
+"""The loading of generated modules: their format version, their libraries and their facts."""

@@ -1,0 +1,1 @@
+"""The validation of values against JSON Schemas."""

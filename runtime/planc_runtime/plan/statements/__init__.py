@@ -1,0 +1,1 @@
+"""What a scenario does and expects: steps, faults, upgrades, explorations and expectations."""

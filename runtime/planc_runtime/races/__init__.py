@@ -1,0 +1,1 @@
+"""The statement `explore together`; see docs/internals/races.md."""

@@ -1,0 +1,1 @@
+"""`planc recheck`, which judges a stored scenario or history again."""
